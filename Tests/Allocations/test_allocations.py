@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from Harness.cluster import ROOT, Cluster, programs
+from Harness.stubs import broker
 
 SOURCE = Path(__file__).resolve().parent / "counting.c"
 LIBRARY = ROOT / ".build" / "allocations" / "counting.so"
@@ -67,3 +68,16 @@ def test_a_call_takes_memory_so_often_and_no_oftener(scratch):
     assert all(count <= bounds[name] for name, count in found.items()), found
     # Checks that the counter works: each call is known to allocate at least this much.
     assert found["produce, acks=all"] > 1
+
+
+def test_reading_records_that_were_written_one_by_one_copies_no_list_of_them(scratch):
+    """A copy for each batch would make the time grow with the square of their number."""
+    with Counted(scratch) as cluster:
+        cluster.calls(FEW, "--call", "produce", "--topic", "single", "--partitions", 1)
+        request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="single", beginning=True)], until_end=True)
+        before = cluster.allocations()
+        count = sum(len(answer.records) for answer in cluster.broker().Consume(request, timeout=60))
+        each = (cluster.allocations() - before) / count
+    print(round(each, 2))
+    # One is for the record's value.
+    assert count >= FEW and each < 1.5

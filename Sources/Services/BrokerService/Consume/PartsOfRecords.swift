@@ -22,17 +22,15 @@ struct PartsOfRecords {
     self.bytesMax = bytesMax
   }
 
-  /// Adds the records of a batch.
+  /// Adds the records of a batch. If it cannot be decompressed, none is added.
   mutating func add(_ batch: RecordBatchView, _ decompressor: @escaping Decompressor) throws(RecordBatchError) {
     guard !batch.header.attributes.isControl, batch.header.nextOffset > from else { return }
     let header = batch.header
-    var parts = self
     try batch.forEachRecord(decompressor: decompressor) { record, block in
       let offset = record.offset(in: header)
-      guard offset >= parts.from else { return }
-      parts.add(record, at: offset, time: record.timestamp(in: header), in: block)
+      guard offset >= from else { return }
+      add(record, at: offset, time: record.timestamp(in: header), in: block)
     }
-    self = parts
   }
 
   private mutating func add(
