@@ -305,6 +305,17 @@ def test_records_before_an_offset_can_be_deleted(cluster, topic, refused):
     assert (told["log_start_offset"], told["log_end_offset"]) == ("4", "10")
 
 
+def test_a_fetch_that_is_full_reads_no_further_partitions(cluster, name):
+    cluster.create_topic(name, partitions=20)
+    for number in range(20):
+        request = broker.ProduceRequest(topic=name, partition=number, records=[record(bytes(1000))])
+        cluster.broker().Produce(request, timeout=20)
+    wanted = [broker.FetchPartition(topic=name, partition=number) for number in range(20)]
+    found = cluster.broker().Fetch(broker.FetchRequest(partitions=wanted, max_bytes=2500), timeout=20).partitions
+    assert sum(len(partition.records) for partition in found) == sum(partition.next_offset for partition in found) == 2
+    assert sum(partition.high_watermark >= 0 for partition in found) == 3
+
+
 def test_fetch_answers_at_the_end_of_its_wait_with_nothing(cluster, topic):
     where = broker.FetchPartition(topic=topic, partition=0, offset=0)
     request = broker.FetchRequest(partitions=[where], max_wait=Duration(nanos=300_000_000), min_bytes=1)

@@ -188,7 +188,9 @@ final class FetchOperation: CursorOwner {
     let isEmpty = answer.batches.count == 0 && answer.records.isEmpty
     let size = answer.batches.count + answer.records.reduce(0) { $0 + $1.roughSize }
     guard bytes == 0 || bytes + size <= bytesMax else {
-      // What does not fit is left for the next fetch, which need not wait for it.
+      // What does not fit is left for the next fetch, which need not wait for it. The answer counts as full, or every
+      // other partition would be read in vain.
+      bytesMax = bytes
       isWaitOver = true
       return
     }
