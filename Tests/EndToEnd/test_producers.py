@@ -1,6 +1,7 @@
 """Idempotent producers: repeated records are written once, whatever happens to the broker."""
 
 import os
+import queue
 import random
 import signal
 
@@ -70,6 +71,31 @@ def test_the_same_request_again_has_the_first_answer(cluster, topic, producer):
         assert (again.base_offset, again.duplicate, again.record_count) == (place.base_offset, True, place.record_count)
         assert again.timestamp_ms == place.timestamp_ms
     assert read(cluster, topic) == [b"a", b"b", b"c"]
+
+
+def test_an_unordered_request_that_waits_holds_up_no_other(cluster, topic, producer):
+    producer.send(producer.next(b"a"))
+    second, third = (producer.next(value, correlation_id=n, unordered=True) for n, value in ((2, b"b"), (3, b"c")))
+    requests = queue.Queue()
+    answers = cluster.broker().ProduceStream(iter(requests.get, None), timeout=30)
+    requests.put(third)
+    requests.put(broker.ProduceRequest(topic="no-such-topic", correlation_id=9, unordered=True))
+    refusal = next(answers)
+    assert (refusal.correlation_id, refusal.error.reason) == (9, "UNKNOWN_TOPIC")
+    assert refusal.error.metadata["node"] == "broker/1"
+    requests.put(second)
+    requests.put(None)
+    assert {answer.correlation_id: answer.partitions[0].base_offset for answer in answers} == {2: 1, 3: 2}
+    assert read(cluster, topic) == [b"a", b"b", b"c"]
+
+
+def test_a_stream_takes_more_unordered_requests_than_it_has_room_for(cluster, topic, producer):
+    producer.send(producer.next(b"first"))
+    values = [b"%d" % n for n in range(3000)]
+    requests = [producer.next(value, correlation_id=int(value), unordered=True) for value in values]
+    answers = cluster.broker().ProduceStream(iter(requests), timeout=60)
+    assert sorted((a.correlation_id, a.partitions[0].base_offset) for a in answers) == [(n, n + 1) for n in range(3000)]
+    assert read(cluster, topic) == [b"first", *values]
 
 
 def test_batches_name_their_producer_themselves(cluster, topic, producer):

@@ -20,6 +20,44 @@ struct ForwardWindowTests {
     return count.value == 1
   }
 
+  @Test("without numbers, one goes at a time to each partition")
+  func oneAtATime() {
+    let window = ForwardWindow()
+    let ticket = window.enter(here, nil)
+    #expect(!goes(window, here, nil) && !goes(window, here, one) && goes(window, there, nil))
+    window.leave(ticket)
+    #expect(goes(window, here, nil))
+  }
+
+  @Test("those that another loop turns back go on in their order, and before the next request")
+  func turnedBack() {
+    let window = ForwardWindow()
+    let convoy = window.joinConvoy(to: here)
+    #expect(goes(window, here, nil) && window.joinConvoy(to: here) === convoy)
+    convoy.turnBack(Refusal(.notLeader, "another one leads"))
+    var sent: [(number: Int, ticket: ForwardWindow.Ticket)] = []
+    window.whenFree(for: [here: nil]) { sent.append((3, window.enter(here, nil))) }
+    for number in 1...2 {
+      window.whenFree(again: here, nil) { sent.append((number, window.enter(here, nil))) }
+      window.leaveConvoy(to: here)
+    }
+    for count in 1...3 {
+      #expect(sent.map(\.number) == Array(1...count))
+      if let last = sent.last { window.leave(last.ticket) }
+    }
+    #expect(!window.hasConvoy(to: here) && window.joinConvoy(to: here).refusal == nil)
+  }
+
+  @Test("one that is turned back late does not wait for the later ones that wait for it")
+  func overtaken() {
+    let window = ForwardWindow()
+    for number: Int32 in 1...5 { _ = window.enter(here, one.behind(number)) }
+    var sent: [Int32] = []
+    for number: Int32 in [6, 0] { window.whenFree(again: here, one.behind(number)) { sent.append(number) } }
+    window.whenFree(again: there, one.behind(7)) { sent.append(7) }
+    #expect(sent == [0, 7])
+  }
+
   @Test("of a numbered producer five go at once, and the next one when the oldest is answered")
   func window() {
     let window = ForwardWindow()

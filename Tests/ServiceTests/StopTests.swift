@@ -44,6 +44,26 @@ struct StopTests {
     }
   }
 
+  @Test("answers the requests of a stream that it has begun", arguments: [false, true])
+  func begunRequests(unordered: Bool) async throws {
+    try await LocalCluster.with { cluster in
+      try await cluster.createTopic("t", partitions: 1)
+      let channel = try await cluster.channel(.broker(1))
+      let stream = channel.stream(NewswireV1.Broker.produceStream, options: CallOptions(waitForReady: true))
+      let records = [NewswireV1.Record(value: [1])]
+      // Waits a second for the records before it, which never come.
+      try await stream.send(
+        .init(
+          topic: "t", partition: 0, producer: .init(producerID: 1, baseSequence: 5), correlationID: 1, records: records,
+          unordered: unordered))
+      try await stream.send(.init(topic: "t", partition: 0, correlationID: 2, records: records, unordered: true))
+      let first = try await stream.next()
+      #expect(await cluster.stop(.broker(1)) < Self.soon)
+      #expect(Set([first, try await stream.next()].map { $0?.correlationID }) == [1, 2])
+      #expect(await stream.status.refusal?.reason == .shuttingDown)
+    }
+  }
+
   @Test("does not wait for peers that hold a call open and say nothing")
   func silentPeers() async throws {
     try await LocalCluster.with { cluster in

@@ -26,8 +26,7 @@ extension NewswireV1 {
   /// A retry of the same request, or of one with the same records, gets the original response, with `duplicate` set. This
   /// works for a producer's last five batches in a partition, so up to five requests can be in flight. A retry of an older
   /// batch gets DUPLICATE_SEQUENCE: it is in the log, as durable as was requested. If only the first batches of a request
-  /// are in the log, the retry writes the others. It must divide the records into the same batches, or it gets
-  /// INVALID_REQUEST.
+  /// are in the log, the retry writes the others. It must use the same batches, or it gets INVALID_REQUEST.
   ///
   /// A request whose sequence number is too high waits up to a second for the missing ones, which may arrive by another
   /// route. It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the missing records, start the next epoch at
@@ -86,16 +85,14 @@ extension NewswireV1 {
     /// can write the records twice.
     public var producer: NewswireV1.ProducerState? = nil
     /// How long to wait for the replicas, limited by the call's deadline. Default and maximum: 30 s. In ProduceStream,
-    /// where the deadline applies to the whole call, this limits each request. When it is over, the request fails with
-    /// OUTCOME_UNKNOWN.
+    /// where the deadline applies to the whole call, this limits each request. A late one fails with OUTCOME_UNKNOWN.
     public var timeout: GoogleProtobuf.Duration? = nil
     /// Any number, returned in the response; for ProduceStream.
     public var correlationID: Int64 = 0
     /// The transactional id. Reserved for transactions; must be empty.
     public var transactionalID: String = ""
     /// The partition's leader epoch as known to the client. The request is refused with FENCED_LEADER_EPOCH if there is
-    /// a newer one, and with UNKNOWN_LEADER_EPOCH if the broker does not know it yet. Without it, any leader accepts the
-    /// records.
+    /// a newer one, and with UNKNOWN_LEADER_EPOCH if the broker does not know it yet. Without it, any leader will do.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
@@ -107,6 +104,10 @@ extension NewswireV1 {
     /// The records, at most 100,000. Each must fit into the topic's `max.message.bytes` (default 1,048,588, as in Kafka)
     /// as a batch of its own.
     public var records: [NewswireV1.Record] = []
+    /// In ProduceStream: treat this request like a Produce call of its own. It neither waits for other requests nor holds
+    /// them up, and is answered as soon as possible. So many producers can share one call. Records with a
+    /// producer id still keep their order, by their sequence numbers.
+    public var unordered: Bool = false
     /// Concatenated record batches in Kafka's format (magic 2), compressed or not, each of at most the topic's
     /// `max.message.bytes`. The broker sets their base offsets and leader epochs.
     public var batches: Bytes.Payload = .none
@@ -127,6 +128,7 @@ extension NewswireV1 {
       leaderEpoch: Int32? = nil,
       writerEpoch: Int64? = nil,
       records: [NewswireV1.Record] = [],
+      unordered: Bool = false,
       batches: Bytes.Payload = .none
     ) {
       self.topic = topic
@@ -140,6 +142,7 @@ extension NewswireV1 {
       self.leaderEpoch = leaderEpoch
       self.writerEpoch = writerEpoch
       self.records = records
+      self.unordered = unordered
       self.batches = batches
     }
   }
@@ -199,8 +202,7 @@ extension NewswireV1 {
     public var replicasSynced: Int32 = 0
     /// The first available offset.
     public var logStartOffset: Int64 = 0
-    /// True if an earlier attempt had already written them. Nothing was written now, and `base_offset` is the original
-    /// one.
+    /// True if an earlier attempt had already written them. Nothing was written now; `base_offset` is the original one.
     public var duplicate: Bool = false
     /// Set if the records were refused. Only `partition`, `record_count` and `record_indexes` are then set as well.
     public var error: NewswireV1.ErrorDetail? = nil
@@ -820,8 +822,7 @@ extension NewswireV1 {
     public var pageSize: Int32 = 0
     /// The `next_page_token` of the previous response. Empty: start at the beginning.
     public var pageToken: String = ""
-    /// Also compute a checksum over a range of records, to compare replicas. `topics` must then name exactly one
-    /// partition.
+    /// Also compute a checksum over a range of records, to compare replicas. `topics` must then name one partition.
     public var checksum: NewswireV1.ChecksumRange? = nil
 
     /// The message with every field at its default.
@@ -1106,15 +1107,16 @@ extension NewswireV1 {
     /// Like Produce, with many requests in flight in one call. Every request gets a response with its `correlation_id`, in
     /// order for each partition. If a request is refused, its response has `error` set, and the call continues. The call
     /// ends with OK when the client has closed its side and every request has been answered.
-    /// Requests without a producer id are forwarded to another broker one at a time, to keep their order. For higher
-    /// throughput, use a producer id or call the leader.
+    /// Requests without a producer id are forwarded to another broker one at a time for each partition, to keep their
+    /// order. For higher throughput, use a producer id or call the leader.
+    /// The broker stops reading while 512 requests, or 8 MiB of records, are unanswered. When it shuts down, it answers
+    /// the requests that it has begun, and then ends the call with SHUTTING_DOWN.
     public static let produceStream = Method<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>(
       path: "/newswire.v1.Broker/ProduceStream", kind: .bidirectional)
     /// Reads partitions from a given position, either continuously or up to the current end. Records are sent as soon as
     /// they become readable. A slow client slows down sending (HTTP/2 flow control) and loses nothing.
     /// Errors: OFFSET_OUT_OF_RANGE (`log_start_offset` and `log_end_offset` in the metadata give the valid range),
-    /// DATA_CORRUPT. In a call for several partitions, they are returned as `error` of one partition, and the others
-    /// continue.
+    /// DATA_CORRUPT. In a call for several partitions, each is the `error` of one partition; the others continue.
     public static let consume = Method<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>(
       path: "/newswire.v1.Broker/Consume", kind: .serverStreaming)
     /// Reads partitions once, for clients without streaming. Returns when enough data is available or `max_wait` is over.
@@ -1200,6 +1202,7 @@ extension NewswireV1.ProduceRequest: WireMessage {
     if wire.pointee.leader_epoch_presence_case.rawValue == 9 { self.leaderEpoch = wire.pointee.leader_epoch }
     if wire.pointee.writer_epoch_presence_case.rawValue == 10 { self.writerEpoch = wire.pointee.writer_epoch }
     self.records = CValue.messages(wire.pointee.records, wire.pointee.n_records)
+    self.unordered = wire.pointee.unordered != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ProduceRequest>, in arena: Arena) {
@@ -1224,6 +1227,7 @@ extension NewswireV1.ProduceRequest: WireMessage {
       wire.pointee.writer_epoch = value
     }
     (wire.pointee.n_records, wire.pointee.records) = arena.messages(self.records)
+    wire.pointee.unordered = self.unordered ? 1 : 0
   }
 
   package var wirePayload: Bytes.Payload {

@@ -7,7 +7,7 @@ extension Status {
   /// The `ErrorInfo.domain` of all refusals.
   private static let domain = "newswire"
   /// The key in `ErrorInfo.metadata` for the name of the refusing node.
-  private static let nodeKey = "node"
+  public static let nodeKey = "node"
   /// The maximum size of a message. Longer ones are cut.
   static let messageBytesMax = 1000
   /// The minimum delay before retrying a retriable call.

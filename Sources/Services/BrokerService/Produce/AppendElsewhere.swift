@@ -10,35 +10,37 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
   private let owner: LoopBound<BrokerLane>
   private let operation: LoopBound<ProduceOperation>
   private let part: Int
-  private let isHandOverAwaited: Bool
+  /// Nil if the write has no order to keep.
+  private let convoy: Convoy?
   private var outcome: Result<ProduceAcknowledgement, Refusal>?
 
   init(
     _ write: BatchesToAppend, to place: TopicPartition, _ owner: LoopBound<BrokerLane>,
-    for operation: LoopBound<ProduceOperation>, part: Int, isHandOverAwaited: Bool
+    for operation: LoopBound<ProduceOperation>, part: Int, in convoy: Convoy?
   ) {
     self.write = write
     self.place = place
     self.owner = owner
     self.operation = operation
     self.part = part
-    self.isHandOverAwaited = isHandOverAwaited
+    self.convoy = convoy
   }
 
   /// Runs on the partition's loop.
   func begin() {
-    if let write = write.take() { owner.value.append(write, to: place, for: self) }
-    // A refusal gets back before this message, so the next request waits until another broker has taken this write.
-    guard isHandOverAwaited else { return }
-    owner.loop.handOver(to: operation.loop) { self.operation.value.wasHandedOver() }
+    guard let write = write.take() else { return }
+    if let refusal = convoy?.refusal { return appended(part, .failure(refusal)) }
+    owner.value.append(write, to: place, for: self)
   }
 
   func appended(_: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
+    if case .failure(let refusal) = outcome, refusal.reason.comesBeforeAppending { convoy?.turnBack(refusal) }
     self.outcome = outcome
     owner.loop.handOver(to: operation.loop) { self.comeBack() }
   }
 
   private func comeBack() {
     if let outcome = outcome.take() { operation.value.appended(part, outcome) }
+    operation.value.window?.leaveConvoy(to: place)
   }
 }

@@ -18,6 +18,8 @@ final class ProduceOperation {
     case call(UnaryCall<NewswireV1.ProduceResponse>)
     /// A request in a stream, with its number.
     case stream(ProduceStream, Int)
+    /// An `unordered` request in a stream, with the size of its records.
+    case unordered(ProduceStream, bytes: Int)
   }
 
   /// The maximum time a produce request may wait.
@@ -39,15 +41,18 @@ final class ProduceOperation {
   private var unanswered = 0
   /// The parts that have been answered. Only kept if there are several.
   private var answeredParts: Set<Int> = []
-  private var notHandedOver = 0
   private var answeredBy: String
   private var isAnswered = false
-  /// For requests in a stream: true while the next request must wait, because this one's place in the logs is not
-  /// certain yet.
+  /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
   private var isHandOverAwaited: Bool
-  /// The stream's writes in flight to other brokers.
-  private let window: ForwardWindow?
+  /// Keeps the order of the stream's writes.
+  let window: ForwardWindow?
+  /// The places in that window of the parts on their way to other brokers.
+  private var tickets: [Int: ForwardWindow.Ticket]?
+  /// The number of parts that wait for their turn in the window. The request does not expire meanwhile.
+  private var turnedBackCount = 0
   private var waitingNumber: Int?
+  private var patience = timeoutMax
   /// When the caller is told that the outcome is unknown.
   private(set) var deadline = Instant(.max)
 
@@ -71,6 +76,7 @@ final class ProduceOperation {
     leaderEpoch = request.leaderEpoch
     writerEpoch = request.writerEpoch
     isHandOverAwaited = window != nil
+    if window != nil { tickets = [:] }
     lane = calls.lanes.here(loop)
     arrived = loop.now
     answeredBy = calls.nodeName
@@ -81,7 +87,8 @@ final class ProduceOperation {
     do throws(Refusal) {
       let topic = try check(request)
       self.topic = topic
-      deadline = arrived + (try timeout(request))
+      patience = try timeout(request)
+      deadline = arrived + patience
       waitingNumber = lane.await(self)
       try plan(request, topic)
     } catch {
@@ -116,7 +123,8 @@ final class ProduceOperation {
 
   /// Called when the deadline has passed: the outcome of unanswered parts is unknown.
   func expire() {
-    let refusal = Refusal(.outcomeUnknown, "the records were not acknowledged within \(deadline - arrived)")
+    guard turnedBackCount == 0 else { return }
+    let refusal = Refusal(.outcomeUnknown, "the records were not acknowledged within \(patience)")
     guard !answeredParts.isEmpty, let topic else { return finish(.failure(refusal)) }
     for index in parts.indices where !answeredParts.contains(index) { parts[index].error = API.ErrorDetail(refusal) }
     succeed(topic)
@@ -126,7 +134,7 @@ final class ProduceOperation {
   private var context: CallContext {
     switch caller {
     case .call(let call): call.context
-    case .stream(let stream, _): stream.context
+    case .stream(let stream, _), .unordered(let stream, _): stream.context
     }
   }
 
@@ -214,7 +222,6 @@ final class ProduceOperation {
     if let refusal = checkProducers(of: plan) { return finish(.failure(refusal)) }
     writes = plan.writes
     unanswered = writes.count
-    notHandedOver = writes.count
     parts = writes.map {
       API.ProducedPartition(
         partition: $0.partition.rawValue, recordCount: Int32($0.recordCount), recordIndexes: $0.recordIndexes)
@@ -227,8 +234,11 @@ final class ProduceOperation {
   private func handOver(_ topic: CalledTopic) {
     guard !isAnswered else { return }
     for index in writes.indices {
-      if topic.leader(of: writes[index].partition) == calls.id { append(index, topic) } else { forward(index, topic) }
+      let partition = writes[index].partition
+      let staysHere = topic.leader(of: partition) == calls.id || window?.hasConvoy(to: topic.place(partition)) == true
+      if staysHere { append(index, topic) } else { forward(index, topic) }
     }
+    tellHandedOver()
   }
 
   private func append(_ index: Int, _ topic: CalledTopic) {
@@ -237,12 +247,9 @@ final class ProduceOperation {
     let write = BatchesToAppend(
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
-    guard owner.loop !== loop else {
-      owner.value.append(write, to: place, for: self, part: index)
-      return wasHandedOver()
-    }
+    guard owner.loop !== loop else { return owner.value.append(write, to: place, for: self, part: index) }
     let append = AppendElsewhere(
-      write, to: place, owner, for: LoopBound(self, on: loop), part: index, isHandOverAwaited: isHandOverAwaited)
+      write, to: place, owner, for: LoopBound(self, on: loop), part: index, in: window?.joinConvoy(to: place))
     loop.handOver(to: owner.loop) { append.begin() }
   }
 
@@ -254,8 +261,7 @@ final class ProduceOperation {
       if acks != .none { parts[index].fill(outcome) }
       answered(index)
     case .failure(let refusal) where mayTryElsewhere(index, refusal):
-      notHandedOver += 1
-      forward(index, topic, isInDoubt: refusal.reason == .outcomeUnknown)
+      tryElsewhere(index, topic, after: refusal)
     case .failure(let refusal): refused(index, refusal)
     }
   }
@@ -265,10 +271,32 @@ final class ProduceOperation {
     guard refusal.reason.comesBeforeAppending || refusal.reason == .outcomeUnknown && writes[index].isNumbered else {
       return false
     }
+    // Waiting for a leader that may never come would keep this broker from stopping.
+    if lane.isStopping, let place = topic?.place(writes[index].partition),
+      lane.image.partition(place)?.leader ?? calls.id == calls.id
+    {
+      return false
+    }
     return calls.routing.mayForward(context)
   }
 
   // MARK: Other brokers
+
+  /// Forwards a write that this broker has refused or left in doubt; in a stream, when it is its turn.
+  private func tryElsewhere(_ index: Int, _ topic: CalledTopic, after refusal: Refusal) {
+    let isInDoubt = refusal.reason == .outcomeUnknown
+    // Later writes may already be waiting at the next leader for one that is in doubt.
+    guard let window, case .stream(let stream, _) = caller, !isInDoubt else {
+      return forward(index, topic, isInDoubt: isInDoubt)
+    }
+    turnedBackCount += 1
+    window.whenFree(again: topic.place(writes[index].partition), writes[index].producer) { [self] in
+      turnedBackCount -= 1
+      guard !stream.isOver, !lane.isStopping else { return refused(index, refusal) }
+      deadline = loop.now + patience
+      forward(index, topic)
+    }
+  }
 
   /// Forwards the write to the partition's leader, waiting for one if necessary. `isInDoubt` means that the records may
   /// already be in a log.
@@ -277,8 +305,7 @@ final class ProduceOperation {
     let forwarding = ProduceForwarding(
       calls: calls, context: context, place: place, write: writes[index], acks: acks,
       leaderEpoch: leaderEpoch, deadline: deadline, doubt: Doubt(isInDoubt))
-    // Sequence numbers keep the order, so the next request need not wait.
-    let ticket = window.flatMap { window in writes[index].producer.map { window.enter(place, $0) } }
+    tickets?[index] = window?.enter(place, writes[index].producer)
     let me = LoopBound(self, on: loop)
     Task(executorPreference: loop) {
       let result: Result<(API.ProducedPartition, String), Refusal>
@@ -287,15 +314,12 @@ final class ProduceOperation {
       } catch {
         result = .failure(Refusal(error))
       }
-      me.execute { [result] in $0.forwarded(index, ticket, result) }
+      me.execute { [result] in $0.forwarded(index, result) }
     }
-    if ticket != nil { wasHandedOver() }
   }
 
-  private func forwarded(
-    _ index: Int, _ ticket: ForwardWindow.Ticket?, _ result: Result<(NewswireV1.ProducedPartition, String), Refusal>
-  ) {
-    if let ticket { window?.leave(ticket) } else { wasHandedOver() }
+  private func forwarded(_ index: Int, _ result: Result<(NewswireV1.ProducedPartition, String), Refusal>) {
+    if let ticket = tickets?.removeValue(forKey: index) { window?.leave(ticket) }
     guard !isAnswered else { return }
     switch result {
     case .success((var part, let node)):
@@ -309,11 +333,6 @@ final class ProduceOperation {
   }
 
   // MARK: The answer
-
-  func wasHandedOver() {
-    notHandedOver -= 1
-    if notHandedOver == 0 { tellHandedOver() }
-  }
 
   /// Lets the stream begin its next request.
   private func tellHandedOver() {
@@ -355,7 +374,10 @@ final class ProduceOperation {
     switch caller {
     case .call(let call): calls.answer(call, result, by: answeredBy)
     case .stream(let stream, let number): stream.answer(number, response(result))
+    case .unordered(let stream, let bytes): stream.answerUnordered(response(result), bytes: bytes)
     }
+    // A request that has expired holds up no others.
+    if let tickets = tickets.take() { for ticket in tickets.values { window?.leave(ticket) } }
     tellHandedOver()
   }
 }
@@ -366,11 +388,12 @@ extension ProduceOperation {
   /// The response in a stream, where a refusal is a message like any other.
   private func response(_ result: Result<NewswireV1.ProduceResponse, Refusal>) -> NewswireV1.ProduceResponse {
     switch result {
-    case .success(let response): response
+    case .success(let response): return response
     case .failure(let refusal):
-      NewswireV1.ProduceResponse(
-        correlationID: correlationID, topic: topic?.name ?? "", topicID: topic?.id ?? [],
-        error: NewswireV1.ErrorDetail(refusal))
+      var error = API.ErrorDetail(refusal)
+      error.metadata.merge([Status.nodeKey: calls.nodeName]) { first, _ in first }
+      return API.ProduceResponse(
+        correlationID: correlationID, topic: topic?.name ?? "", topicID: topic?.id ?? [], error: error)
     }
   }
 }
@@ -389,5 +412,5 @@ extension NewswireV1.ProducedPartition {
 
 extension ErrorReason {
   /// True for refusals made before anything was appended, which another leader may not repeat.
-  fileprivate var comesBeforeAppending: Bool { self == .notLeader || self == .leaderNotAvailable }
+  var comesBeforeAppending: Bool { self == .notLeader || self == .leaderNotAvailable }
 }

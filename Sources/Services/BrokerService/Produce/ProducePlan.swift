@@ -218,16 +218,16 @@ struct ProducePlan: Sendable {
       throw Refusal(.invalidRequest, "a producer's sequence numbers belong to a partition: name it", field: "partition")
     }
     let keyless = topic.partition(inTurn: turn)
-    var parts: [PartitionIndex: [Int]] = [:]
-    for index in all {
-      let key = records[index].key
-      let partition = key.map { Model.partition(forKey: $0, partitionCount: Int32(topic.partitionCount)) } ?? keyless
-      parts[partition, default: []].append(index)
+    func partition(of index: Int) -> PartitionIndex {
+      records[index].key.map { Model.partition(forKey: $0, partitionCount: Int32(topic.partitionCount)) } ?? keyless
+    }
+    let first = partition(of: 0)
+    if all.dropFirst().allSatisfy({ partition(of: $0) == first }) {
+      return [try write(records, all, isAll: true, to: first, topic.configuration, now, nil, memory)]
     }
     var writes: [PartitionWrite] = []
-    for (partition, indexes) in parts.sorted(by: { $0.key < $1.key }) {
-      let isAll = parts.count == 1
-      writes.append(try write(records, indexes, isAll: isAll, to: partition, topic.configuration, now, nil, memory))
+    for (partition, indexes) in Dictionary(grouping: all, by: partition(of:)).sorted(by: { $0.key < $1.key }) {
+      writes.append(try write(records, indexes, isAll: false, to: partition, topic.configuration, now, nil, memory))
     }
     return writes
   }

@@ -5,10 +5,10 @@ internal import Node
 internal import Runtime
 internal import Transport
 
-/// One `ProduceStream` call. Requests are begun and answered in order.
+/// One `ProduceStream` call. Requests are begun and answered in order, except for those marked as `unordered`.
 ///
-/// A request is begun once the previous one has its place in the logs, or is on its way to another broker with sequence
-/// numbers that fix its place. Belongs to the call's loop.
+/// A request is begun once the previous one is on its way, where `ForwardWindow` keeps the order. Belongs to the call's
+/// loop.
 final class ProduceStream: StreamHandler {
   private typealias API = NewswireV1
   private enum Slot {
@@ -22,7 +22,7 @@ final class ProduceStream: StreamHandler {
     case nothing
     /// `ProduceOperation.begin` is running.
     case isUnderWay
-    /// The latest request has no place in the logs yet.
+    /// The latest request is not on its way yet.
     case waits
   }
 
@@ -37,12 +37,14 @@ final class ProduceStream: StreamHandler {
   /// One slot per unanswered request, in order. The first one has the number `firstNumber`.
   private var slots: [Slot] = []
   private var firstNumber = 0
+  /// The number of unanswered requests that are `unordered`.
+  private var unorderedCount = 0
   /// Includes requests that have not been begun.
   private var bytesUnderWay = 0
   private var beginning = Beginning.nothing
   private var isPaused = false
   private var callerIsDone = false
-  private var isOver = false
+  private(set) var isOver = false
   private var ending: Int?
   private let window = ForwardWindow()
 
@@ -50,9 +52,10 @@ final class ProduceStream: StreamHandler {
     self.call = call
     self.calls = calls
     lane = calls.lanes.here(call.loop)
-    ending = lane.whenStopping { [weak self] in self?.stop() }
+    ending = lane.whenStopping { [weak self] in self?.finishIfDone() }
     // Some clients send nothing before they have the headers.
     call.sendHeaders()
+    finishIfDone()
   }
 
   /// The context of the caller's call.
@@ -60,9 +63,15 @@ final class ProduceStream: StreamHandler {
 
   func onMessage(_ request: NewswireV1.ProduceRequest) {
     guard !isOver else { return }
-    waiting.append(request)
-    bytesUnderWay += request.recordBytes
-    beginNext()
+    let bytes = request.recordBytes
+    bytesUnderWay += bytes
+    if request.unordered {
+      unorderedCount += 1
+      ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane.loop)
+    } else {
+      waiting.append(request)
+      beginNext()
+    }
     holdCaller()
   }
 
@@ -88,15 +97,17 @@ final class ProduceStream: StreamHandler {
     }
   }
 
-  /// Called when the latest request has its place in the logs.
+  /// Called when the latest request is on its way.
   func wasHandedOver() {
     let isWaitedFor = beginning == .waits
     beginning = .nothing
     if isWaitedFor { beginNext() }
   }
 
+  private var unansweredCount: Int { slots.count + waiting.count + unorderedCount }
+
   private func holdCaller() {
-    let isFull = slots.count + waiting.count >= Self.requestsMax || bytesUnderWay >= Self.bytesMax || !call.isWritable
+    let isFull = unansweredCount >= Self.requestsMax || bytesUnderWay >= Self.bytesMax || !call.isWritable
     guard isFull != isPaused, !isOver else { return }
     isPaused = isFull
     if isFull { call.pauseReceiving() } else { call.resumeReceiving() }
@@ -120,16 +131,21 @@ final class ProduceStream: StreamHandler {
     finishIfDone()
   }
 
-  private func finishIfDone() {
-    guard callerIsDone, slots.isEmpty, waiting.isEmpty, !isOver else { return }
-    close()
-    call.finish()
+  /// Sends the response to an `unordered` request with this many bytes of records.
+  func answerUnordered(_ response: NewswireV1.ProduceResponse, bytes: Int) {
+    guard !isOver else { return }
+    unorderedCount -= 1
+    bytesUnderWay -= bytes
+    call.send(response)
+    holdCaller()
+    finishIfDone()
   }
 
-  private func stop() {
-    guard !isOver else { return }
+  /// Ends the call once everything is answered. A broker that is stopping refuses new requests, so that will be soon.
+  private func finishIfDone() {
+    guard callerIsDone || lane.isStopping, unansweredCount == 0, !isOver else { return }
     close()
-    call.finish(Status(Refusal(.shuttingDown, "this broker is stopping"), node: calls.nodeName))
+    call.finish(callerIsDone ? .ok : Status(Refusal(.shuttingDown, "this broker is stopping"), node: calls.nodeName))
   }
 
   private func close() {

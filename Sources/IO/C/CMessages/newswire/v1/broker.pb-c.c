@@ -1331,7 +1331,7 @@ const ProtobufCMessageDescriptor newswire__v1__producer_state__descriptor =
   (ProtobufCMessageInit) newswire__v1__producer_state__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__produce_request__field_descriptors[12] =
+static const ProtobufCFieldDescriptor newswire__v1__produce_request__field_descriptors[13] =
 {
   {
     "topic",
@@ -1466,6 +1466,18 @@ static const ProtobufCFieldDescriptor newswire__v1__produce_request__field_descr
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
+    "unordered",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__ProduceRequest, unordered),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
     "batches",
     1000,
     PROTOBUF_C_LABEL_NONE,
@@ -1480,7 +1492,7 @@ static const ProtobufCFieldDescriptor newswire__v1__produce_request__field_descr
 };
 static const unsigned newswire__v1__produce_request__field_indices_by_name[] = {
   3,   /* field[3] = acks */
-  11,   /* field[11] = batches */
+  12,   /* field[12] = batches */
   6,   /* field[6] = correlation_id */
   8,   /* field[8] = leader_epoch */
   2,   /* field[2] = partition */
@@ -1490,13 +1502,14 @@ static const unsigned newswire__v1__produce_request__field_indices_by_name[] = {
   0,   /* field[0] = topic */
   1,   /* field[1] = topic_id */
   7,   /* field[7] = transactional_id */
+  11,   /* field[11] = unordered */
   9,   /* field[9] = writer_epoch */
 };
 static const ProtobufCIntRange newswire__v1__produce_request__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 1000, 11 },
-  { 0, 12 }
+  { 1000, 12 },
+  { 0, 13 }
 };
 const ProtobufCMessageDescriptor newswire__v1__produce_request__descriptor =
 {
@@ -1506,7 +1519,7 @@ const ProtobufCMessageDescriptor newswire__v1__produce_request__descriptor =
   "Newswire__V1__ProduceRequest",
   "newswire.v1",
   sizeof(Newswire__V1__ProduceRequest),
-  12,
+  13,
   newswire__v1__produce_request__field_descriptors,
   newswire__v1__produce_request__field_indices_by_name,
   2,  newswire__v1__produce_request__number_ranges,

@@ -101,6 +101,7 @@ struct  Newswire__V1__ProduceRequest
   char *transactional_id;
   size_t n_records;
   Newswire__V1__Record **records;
+  protobuf_c_boolean unordered;
   ProtobufCBinaryData batches;
   Newswire__V1__ProduceRequest__PartitionPresenceCase partition_presence_case;
   union {
@@ -117,7 +118,7 @@ struct  Newswire__V1__ProduceRequest
 };
 #define NEWSWIRE__V1__PRODUCE_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__produce_request__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, NEWSWIRE__V1__ACKS__ACKS_UNSPECIFIED, NULL, NULL, 0, (char *)protobuf_c_empty_string, 0,NULL, {0,NULL}, NEWSWIRE__V1__PRODUCE_REQUEST__PARTITION_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__PRODUCE_REQUEST__LEADER_EPOCH_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__PRODUCE_REQUEST__WRITER_EPOCH_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, NEWSWIRE__V1__ACKS__ACKS_UNSPECIFIED, NULL, NULL, 0, (char *)protobuf_c_empty_string, 0,NULL, 0, {0,NULL}, NEWSWIRE__V1__PRODUCE_REQUEST__PARTITION_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__PRODUCE_REQUEST__LEADER_EPOCH_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__PRODUCE_REQUEST__WRITER_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__ProduceResponse
