@@ -39,6 +39,16 @@ struct StickyPartitionerTests {
     #expect(counts.allSatisfy { (850...1150).contains($0) }, "\(counts)")
   }
 
+  @Test("partitions take turns, also when the list of available ones changes")
+  func inTurn() {
+    var partitioner = StickyPartitioner()
+    var numbers = Numbers()
+    partitioner.update(available: [5])
+    #expect(partitioner.partition(forBytes: 1, batchBytes: 2, using: &numbers) == 5)
+    partitioner.update(available: [2, 3, 5, 7])
+    #expect((0..<5).map { _ in partitioner.partition(forBytes: 2, batchBytes: 2, using: &numbers) } == [5, 7, 2, 3, 5])
+  }
+
   @Test("the only partition gets everything, and none is chosen where there is none")
   func few() {
     var partitioner = StickyPartitioner()

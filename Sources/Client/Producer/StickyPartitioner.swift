@@ -1,17 +1,19 @@
-/// Chooses partitions for records without a key: sticks to one until it has received a batch's worth, then picks
-/// another at random.
+/// Chooses partitions for records without a key: sticks to one until it has received a batch's worth, then moves on
+/// to the next. The first one is chosen at random, so that producers do not all write to the same.
 ///
-/// This fills batches even when records arrive one by one, and spreads the load evenly.
+/// This fills batches even when records arrive one by one, and spreads the load evenly. Taking partitions in turn also
+/// saves a broker disk writes, because file systems store the metadata of neighbouring logs together.
 struct StickyPartitioner {
   /// The partitions that have a leader, in ascending order; all partitions if none has one.
   private(set) var available: [Int32] = []
-  private var current: Int32?
+  /// The current partition's position in `available`.
+  private var current: Int?
   private var bytesLeft = 0
 
   /// Updates the list of available partitions.
   mutating func update(available: [Int32]) {
+    current = current.flatMap { available.firstIndex(of: self.available[$0]) }
     self.available = available
-    if let current, !available.contains(current) { self.current = nil }
   }
 
   /// The partition for a record of `bytes`; nil if there are no partitions.
@@ -20,19 +22,12 @@ struct StickyPartitioner {
   ) -> Int32? {
     if let current, bytesLeft > 0 {
       bytesLeft -= bytes
-      return current
+      return available[current]
     }
-    guard let chosen = another(using: &generator) else { return nil }
+    guard !available.isEmpty else { return nil }
+    let chosen = current.map { ($0 + 1) % available.count } ?? Int.random(in: available.indices, using: &generator)
     current = chosen
     bytesLeft = batchBytes - bytes
-    return chosen
-  }
-
-  /// A random partition, different from the current one if possible.
-  private func another(using generator: inout some RandomNumberGenerator) -> Int32? {
-    guard let current, available.count > 1 else { return available.randomElement(using: &generator) }
-    // Skips the current partition, which is always in the list.
-    let place = Int.random(in: 0..<available.count - 1, using: &generator)
-    return available[place] < current ? available[place] : available[place + 1]
+    return available[chosen]
   }
 }
