@@ -35,6 +35,8 @@ final class ClusterLink {
   private var detours: [NodeAddress: Instant] = [:]
   /// The direct routes looked up since the nodes last changed.
   private var directRoutes: [Int32: Route] = [:]
+  /// The streams for small writes on those routes.
+  private var produceStreams: [Int32: SharedProduceStream] = [:]
   private var listeners: [Int: (MetadataCache.Change) -> Void] = [:]
   private var nextListener = 0
   private var closers: [Int: () -> Void] = [:]
@@ -115,6 +117,16 @@ final class ClusterLink {
     return Route(channel: channel(detour ?? bootstrap[0]), isDirect: false)
   }
 
+  /// The stream for small writes to a broker, which `channel` leads to directly; nil if it is full or has failed.
+  func produceStream(to broker: Int32, on channel: Channel) -> SharedProduceStream? {
+    if let known = produceStreams[broker], known.isCurrent { return known.hasRoom ? known : nil }
+    var options = CallOptions()
+    options.metadata.add(CallMetadata.forward, "never")
+    let stream = SharedProduceStream(on: channel, options: options)
+    produceStreams[broker] = stream
+    return stream
+  }
+
   /// Notes that a broker could not be reached directly.
   func noteUnreachable(_ broker: Int32) {
     guard let address = cache.address(.broker, broker) else { return }
@@ -141,6 +153,7 @@ final class ClusterLink {
   /// Closes the channels to nodes that no longer exist.
   private func forgetChannels() {
     directRoutes = [:]
+    produceStreams = [:]
     let known = Set(cache.nodes.map(\.address)).union(bootstrap)
     for address in channels.keys where !known.contains(address) { channels.removeValue(forKey: address)?.close() }
     detours = detours.filter { known.contains($0.key) && $0.value > loop.now }

@@ -3,28 +3,25 @@ internal import Messages
 internal import Model
 internal import RecordBatch
 internal import Runtime
-internal import Transport
 
 // MARK: - What becomes of requests
 
 extension ProduceSender {
   /// Handles the answer to a request's `attempt`-th sending.
   func answered(
-    _ turn: ProduceScheduler.Turn, _ attempt: Int, _ route: ClusterLink.Route,
-    _ result: Result<Response<NewswireV1.ProduceResponse>, Status>
+    _ turn: ProduceScheduler.Turn, _ attempt: Int, _ result: Result<NewswireV1.ProduceResponse, NewswireError>
   ) {
     // The request has been given up or sent elsewhere in the meantime.
     guard scheduler.awaits(turn.slot, turn.number, attempt: attempt) else { return }
     switch result {
     case .success(let response):
-      if let detail = response.message.partitions.first?.error ?? response.message.error {
+      if let detail = response.partitions.first?.error ?? response.error {
         failed(turn, NewswireError(detail))
       } else {
         scheduler.succeeded(turn.slot, turn.number)
-        written(turn, response.message.partitions.first, topicID: response.message.topicID)
+        written(turn, response.partitions.first, topicID: response.topicID)
       }
-    case .failure(let status):
-      let error = route.explained(NewswireError(status))
+    case .failure(let error):
       if error.reason == .unavailable { link.noteUnreachable(turn.broker) }
       failed(turn, error)
     }
@@ -78,7 +75,7 @@ extension ProduceSender {
     case .misplaced: doubt(slot, error, wasBroken: wasBroken)
     case .fail:
       requests[turn.number]?.result = .failure(error)
-      if error.reason == .fencedProducerEpoch, let id = numbers.removeValue(forKey: slot)?.next.id {
+      if error.reason == .fencedProducerEpoch, let id = numbers[slot].take()?.next.id {
         identity?.discard(id)
       }
     }
@@ -117,7 +114,7 @@ extension ProduceSender {
     if doubts[slot] != nil { return clearDoubt(slot) }
     if numbers[slot]?.beginAnew() != true {
       // All epochs of this ID are used up; a new ID starts at epoch 0.
-      if let worn = numbers.removeValue(forKey: slot) { identity?.discard(worn.next.id) }
+      if let worn = numbers[slot].take() { identity?.discard(worn.next.id) }
       guard let id = identity?.id else {
         wantsID.insert(slot)
         return
@@ -170,7 +167,7 @@ extension ProduceSender {
       let error = NewswireError(
         .coordinatorNotAvailable, "no producer id was assigned within \(options.deliveryTimeout)\(cause)",
         isRetriable: true)
-      for slot in partitions.keys.sorted() { giveUp(slot, error, openedBefore: latest) }
+      for slot in partitions.slots { giveUp(slot, error, openedBefore: latest) }
     }
     pump()
   }

@@ -34,15 +34,15 @@ final class ProduceSender {
   let compressor: Compressor
   var scheduler: ProduceScheduler
   var requests: [ProduceWindow.Number: Request] = [:]
-  private(set) var partitions: [Slot: TopicPartition] = [:]
+  private(set) var partitions = SlotTable<TopicPartition>()
   /// The leaders looked up since the metadata last changed.
-  private var leaders: (version: Int, known: [Slot: Int32?]) = (0, [:])
+  private var leaders = (version: 0, known: SlotTable<Int32?>())
   private let directCall: CallOptions
   private let passedCall: CallOptions
   /// The sequence numbering of each partition.
-  var numbers: [Slot: ProducerNumbers] = [:]
+  var numbers = SlotTable<ProducerNumbers>()
   /// The end of each partition's acknowledged records.
-  var acknowledged: [Slot: AcknowledgedEnd] = [:]
+  var acknowledged = SlotTable<AcknowledgedEnd>()
   /// Partitions to renumber once it is known whether records have been lost.
   var doubts: [Slot: LossDoubt] = [:]
   /// Partitions to renumber as soon as there is a new producer ID.
@@ -151,7 +151,7 @@ final class ProduceSender {
   private func failRest(_ error: NewswireError, where isToFail: (ProduceWindow.Stage) -> Bool) {
     shared.close()
     let pending = shared.collect(now: loop.now, isIdle: true).ready
-    for slot in Set(pending).union(partitions.keys).sorted() {
+    for slot in Set(pending).union(partitions.slots).sorted() {
       for request in scheduler.requests(of: slot) where isToFail(request.stage) { giveUp(slot, request.number, error) }
       failAllQueued(slot, error)
     }
@@ -166,7 +166,7 @@ final class ProduceSender {
   /// Handles new partitions and leaders of a topic.
   func updated(_ topic: MetadataCache.Topic) {
     shared.update(topic, available: link.cache.led(topic.name))
-    for (slot, partition) in partitions where partition.topic == topic.name {
+    for slot in partitions.slots where partitions[slot]?.topic == topic.name {
       guard let leader = leader(of: slot) else { continue }
       giveUpSoon(scheduler.stranded(slot, besides: leader))
       if failure == nil { scheduler.leaderChanged(slot, to: leader) }
@@ -203,7 +203,7 @@ final class ProduceSender {
 
   func leader(of slot: Slot) -> Int32? {
     let link = link
-    if leaders.version != link.cache.version { leaders = (link.cache.version, [:]) }
+    if leaders.version != link.cache.version { leaders = (link.cache.version, SlotTable()) }
     if let known = leaders.known[slot] { return known }
     let leader = link.cache.leader(of: partition(of: slot))
     leaders.known[slot] = .some(leader)
@@ -237,7 +237,7 @@ final class ProduceSender {
   /// True if there is a producer ID or none is needed.
   private func isIdentified() -> Bool {
     guard let identity, identity.id == nil else { return true }
-    let waiting = partitions.keys.sorted().filter { shared.isReady($0) || !scheduler.requests(of: $0).isEmpty }
+    let waiting = partitions.slots.filter { shared.isReady($0) || !scheduler.requests(of: $0).isEmpty }
     guard !waiting.isEmpty else { return true }
     if let refusal = identity.refusal {
       identity.forgetRefusal()
@@ -286,18 +286,24 @@ final class ProduceSender {
       topic: request.partition.topic, partition: request.partition.partition, acks: acks,
       timeout: .init(timeout), batches: .bytes(request.bytes))
     let route = link.route(to: turn.broker)
+    let attempt = scheduler.attempts(slot, turn.number)
+    if route.isDirect, options.repeatsSafely, SharedProduceStream.suits(request.bytes),
+      let stream = link.produceStream(to: turn.broker, on: route.channel)
+    {
+      return stream.send(message, timeout: timeout + Self.answerPatience) { self.answered(turn, attempt, $0) }
+    }
     var call = route.isDirect ? directCall : passedCall
     if timeout < options.requestTimeout { call.timeout = timeout + Self.answerPatience }
     let me = LoopBound(self, on: loop)
-    let attempt = scheduler.attempts(slot, turn.number)
     route.channel.unary(NewswireV1.Broker.produce, message, options: call) { result in
-      me.value.answered(turn, attempt, route, result)
+      me.value.answered(turn, attempt, result.map(\.message).mapError { route.explained(NewswireError($0)) })
     }
   }
 
   private func stamp(_ slot: Slot, _ count: Int) -> ProducerStamp? {
     guard let id = identity?.id else { return nil }
-    return numbers[slot, default: ProducerNumbers(id)].number(count)
+    if numbers[slot] == nil { numbers[slot] = ProducerNumbers(id) }
+    return numbers[slot]?.number(count)
   }
 
   /// Tells the scheduler if the partition has more to send.

@@ -100,6 +100,9 @@ public struct ProducerOptions: Sendable {
 
   var numbersRecords: Bool { isIdempotent && acks != .none }
 
+  /// True if a request whose answer is lost is simply sent again, without being written twice.
+  var repeatsSafely: Bool { numbersRecords && unknownOutcome == .sendAgain }
+
   var codec: CompressionCodec {
     switch compression {
     case .none: .none

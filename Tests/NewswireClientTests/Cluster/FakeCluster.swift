@@ -17,6 +17,8 @@ final class FakeCluster: Sendable {
     case loseAnswer
     /// Appends, but the answer is lost, and the state of all producers too.
     case loseAnswerAndProducers
+    /// Appends, and then ends the call with this code.
+    case endCall(StatusCode)
     case delay(Duration)
   }
 
@@ -47,6 +49,7 @@ final class FakeCluster: Sendable {
     /// Errors for the next requests of a producer ID, one each.
     var idFaults: [ErrorReason] = []
     var produceCalls = 0
+    var produceStreams = (opened: 0, closed: 0)
     var forwarded = 0
     var inFlight: [String: Int] = [:]
     var inFlightMost = 0

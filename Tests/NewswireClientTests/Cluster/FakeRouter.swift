@@ -91,33 +91,8 @@ extension FakeCluster {
           return state.producerIDs
         })
     }
-    router.unary(NewswireV1.Broker.produce) { [self] request, context in
-      let partition = Int(request.partition ?? -1)
-      let place = "\(request.topic)-\(partition)"
-      let fault = state.withLock { state in
-        state.produceCalls += 1
-        state.inFlight[place, default: 0] += 1
-        state.inFlightMost = max(state.inFlightMost, state.inFlight[place]!)
-        return state.faults.isEmpty ? nil : state.faults.removeFirst()
-      }
-      defer { state.withLock { $0.inFlight[place]! -= 1 } }
-      if case .refuse(let reason)? = fault { throw refusal(reason) }
-      if case .delay(let delay)? = fault { try await Task.sleep(for: delay) }
-      try checkLeader(request.topic, partition, at: id, context)
-      let (base, count) = try append(request.topic, partition, request.batches.slice?.array ?? [])
-      switch fault {
-      case .loseAnswerAndProducers?:
-        state.withLock { $0.topics[request.topic]!.logs[partition].producers = [:] }
-        fallthrough
-      case .loseAnswer?: throw Status(.unavailable, "the answer is lost")
-      default: break
-      }
-      return .init(
-        topic: request.topic,
-        partitions: [
-          .init(partition: Int32(partition), baseOffset: base, recordCount: count, replicas: 1, replicasSynced: 1)
-        ])
-    }
+    router.unary(NewswireV1.Broker.produce) { [self] request, context in try await produce(request, context, at: id) }
+    router.stream(NewswireV1.Broker.produceStream) { [self] call in FakeProduceStream(call, of: self, at: id) }
     router.serverStreaming(NewswireV1.Broker.consume) { [self] request, writer, context in
       try await consume(request, writer, context, at: id)
     }
@@ -130,6 +105,37 @@ extension FakeCluster {
           return .init(topic: asked.topic, partition: asked.partition, offset: offset)
         })
     }
+  }
+
+  func produce(
+    _ request: NewswireV1.ProduceRequest, _ context: CallContext, at id: Int32
+  ) async throws -> NewswireV1.ProduceResponse {
+    let partition = Int(request.partition ?? -1)
+    let place = "\(request.topic)-\(partition)"
+    let fault = state.withLock { state in
+      state.produceCalls += 1
+      state.inFlight[place, default: 0] += 1
+      state.inFlightMost = max(state.inFlightMost, state.inFlight[place]!)
+      return state.faults.isEmpty ? nil : state.faults.removeFirst()
+    }
+    defer { state.withLock { $0.inFlight[place]! -= 1 } }
+    if case .refuse(let reason)? = fault { throw refusal(reason) }
+    if case .delay(let delay)? = fault { try await Task.sleep(for: delay) }
+    try checkLeader(request.topic, partition, at: id, context)
+    let (base, count) = try append(request.topic, partition, request.batches.slice?.array ?? [])
+    switch fault {
+    case .loseAnswerAndProducers?:
+      state.withLock { $0.topics[request.topic]!.logs[partition].producers = [:] }
+      fallthrough
+    case .loseAnswer?: throw Status(.unavailable, "the answer is lost")
+    case .endCall(let code)?: throw Status(code, "the call is over")
+    default: break
+    }
+    return .init(
+      topic: request.topic,
+      partitions: [
+        .init(partition: Int32(partition), baseOffset: base, recordCount: count, replicas: 1, replicasSynced: 1)
+      ])
   }
 
   private func consume(
@@ -164,15 +170,19 @@ extension FakeCluster {
         } catch let status as Status {
           if request.partitions.count == 1 { throw status }
           open.remove(index)
-          let reason = status.refusal!.reason
-          answer.error = .init(
-            code: Int32(status.code.rawValue), reason: reason.rawValue, message: status.message,
-            retriable: reason.entry.isRetriable, metadata: status.refusal!.metadata)
+          answer.error = detail(status.refusal!)
         }
         try await writer.write(answer)
       }
       try await Task.sleep(for: .milliseconds(2))
     }
+  }
+
+  func detail(_ refusal: Refusal) -> NewswireV1.ErrorDetail {
+    let entry = refusal.reason.entry
+    return .init(
+      code: Int32(entry.code.rawValue), reason: refusal.reason.rawValue, message: "\(refusal.message): \(entry.advice)",
+      retriable: entry.isRetriable, metadata: refusal.metadata)
   }
 
   private func start(_ asked: NewswireV1.ConsumePartition) -> Int64 {
