@@ -55,6 +55,23 @@ struct JournalTests {
     }
   }
 
+  @Test("takes small writes also when index entries are written between them")
+  func indexes() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder(), 0, LogConfiguration(indexIntervalBytes: 1))
+    _ = try await log.append([batch()])
+    let indexWrites = Fault(.none, "\(bench.path)/*index", calls: faulty_write)
+    let syncs = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)
+    _ = try await log.append(Array(repeating: batch(), count: 600))
+    syncs.end()
+    indexWrites.end()
+    #expect(indexWrites.seenCount > 0 && syncs.seenCount == 0)
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    #expect(try await next.open(try next.folder()).read(600) == stamped(batch(), 600))
+  }
+
   @Test("brings back no records that were cut off, and no log that was deleted")
   func forgotten() async throws {
     let bench = try Workbench()

@@ -21,13 +21,13 @@ public struct LogPosition: Hashable, Sendable {
 ///
 /// Effects of a log must be performed in order. If one fails, all later ones are skipped until the log has handled the
 /// failure and incremented its `generation`; after a permanent failure, they are skipped for good. A `sync` may be
-/// delayed as long as only writes follow it, so that one sync can serve many appends.
+/// delayed as long as only `write` and `writeIndex` follow it, so that one sync can serve many appends.
 public enum LogEffect: Hashable, Sendable {
   /// Write the batch whose append returned `at`; `end` is the position after it. Completes as `written`.
   case write(at: LogPosition, sizeInBytes: Int, end: LogPosition)
   /// Write `bytes` to an index file.
   case writeIndex(LogFile, position: Int, bytes: [UInt8])
-  /// Sync all earlier writes to the segment's batches, and with `indexes` also its indexes, before performing any later
+  /// Sync all earlier writes to the segment's batches. With `indexes`, sync also its indexes, before performing any later
   /// effect. Completes as `synced`.
   case sync(through: LogPosition, indexes: Bool)
   /// Create the segment's three files, empty. A manifest that names them follows before anything is written to them.

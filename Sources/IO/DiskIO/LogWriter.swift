@@ -152,7 +152,8 @@ final class LogWriter: @unchecked Sendable {
       stopBefore(.manifest(checkpoint, bytes), operation.generation)
     default:
       finishWrites()
-      finishSync()
+      // Index entries count only from the next checkpoint on, so they do not need the records to be durable.
+      if case .writeIndex = operation.effect {} else { finishSync() }
       guard !isRefused(operation.generation) else { return }
       attempt(operation.generation) { [operation = copy operation] () throws(LogFailure) in
         try self.performNow(operation)
