@@ -87,6 +87,15 @@ extension Admin {
     return BrokerLogs(broker: broker, folders: folders, logs: logs)
   }
 
+  /// The log of one replica; nil if the broker has none.
+  public func describeLog(
+    of partition: TopicPartition, broker: Int32, timeout: Duration? = nil
+  ) async throws -> LogDescription? {
+    let request = NewswireV1.DescribeLogsRequest(topics: NewswireV1.TopicPartitions.grouped([partition]))
+    let answer = try await describeLogs(broker, request, timeout)
+    return answer.logs.first.map { LogDescription($0, answer.folders) }
+  }
+
   /// Computes a checksum over a replica's records, for comparison with other replicas. Starts with the batch that
   /// contains the start of the range and covers at most `bytesMax` bytes.
   public func checksum(

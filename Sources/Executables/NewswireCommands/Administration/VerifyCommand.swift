@@ -58,8 +58,7 @@ enum VerifyCommand {
       id = TopicPartition(topic, partition.partition)
       for broker in partition.replicas {
         do {
-          let held = try await client.admin.describeLogs(broker: broker, topics: [topic], timeout: patience).logs
-          if let log = held.first(where: { [id] in $0.partition == id }) {
+          if let log = try await client.admin.describeLog(of: id, broker: broker, timeout: patience) {
             if let error = log.error { absent[broker] = .absent("out of service: \(error)") }
             logs[broker] = log
           } else {

@@ -19,9 +19,10 @@ extension BrokerCalls {
     let isWanted = { @Sendable (place: TopicPartition) in
       wanted?[place.topic]?.contains(place.partition) ?? (wanted == nil)
     }
+    let places = wanted?.flatMap { topic, indexes in indexes.map { TopicPartition(topic: topic, partition: $0) } }
     let lists = await lanes.onAll { lane, completion in
       completion(
-        lane.replicas.filter { isWanted($0.place) }.map {
+        (places ?? Array(lane.places)).compactMap(lane.replica(of:)).map {
           $0.description(includesSegments: includesSegments, scrub: lane.scrubber.run(of: $0.place))
         }
           + lane.failedReplicas.filter { isWanted($0.place) }.map { lane.description($0.place, $0.failure) })
