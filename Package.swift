@@ -104,7 +104,7 @@ let services: [Target] = [
 let client: [Target] = [
   .target(
     name: "NewswireClient",
-    dependencies: ["Model", "Bytes", "RecordBatch", "Compression", "Messages", "Runtime", "Transport"],
+    dependencies: ["Model", "Bytes", "RecordBatch", "Compression", "Messages", "Runtime", "Transport", "CShims"],
     path: "Sources/Client", swiftSettings: swiftSettings)
 ]
 

@@ -34,6 +34,8 @@ final class ConsumeSession {
   private var wakeTimer: (at: Instant, timer: LoopTimer)?
   private var listener: Int?
   private var closer: Int?
+  /// True if the metadata has changed since the last plan.
+  private var haveLeadersChanged = false
   private var isClosed = false
   private var isHeld = false
   /// The stream that was last allowed to go on.
@@ -150,12 +152,13 @@ final class ConsumeSession {
     switch change {
     case .topic(let topic):
       noteReplacement(of: topic)
-      plan.leadersChanged { source(of: $0) }
+      haveLeadersChanged = true
       readNewPartitions(of: topic)
     case .deleted(let topic): plan.topicDeleted(topic, now: loop.now)
     case .nodes: return
     }
-    carryOn()
+    // A failover brings a change for each partition, and a plan looks at all of them.
+    carryOnSoon()
   }
 
   /// If the topic has been replaced by another one with the same name, restarts it from its beginning.
@@ -174,6 +177,8 @@ final class ConsumeSession {
 
   private func carryOn() {
     guard !isClosed else { return }
+    if haveLeadersChanged { plan.leadersChanged { source(of: $0) } }
+    haveLeadersChanged = false
     perform(plan.plan(now: loop.now) { source(of: $0) })
     if untilEnd, plan.isFinished { queue.finish() }
   }

@@ -1,3 +1,5 @@
+internal import RecordBatch
+
 /// A record read from a partition.
 public struct ConsumedRecord: Hashable, Sendable {
   /// The topic.
@@ -27,12 +29,20 @@ public struct LentRecord {
   public let offset: Int64
   /// The time of the event, in milliseconds since 1970.
   public let timestamp: Int64
+  /// Where the record's parts are in `block`.
+  let view: RecordView
+  let block: UnsafeRawBufferPointer
+
   /// The record's key; nil if it has none.
-  public let key: UnsafeRawBufferPointer?
+  public var key: UnsafeRawBufferPointer? { view.key.map { .init(rebasing: block[$0]) } }
   /// The record's value; nil for a tombstone, which deletes the key.
-  public let value: UnsafeRawBufferPointer?
-  let encodedHeaders: EncodedHeaders
+  public var value: UnsafeRawBufferPointer? { view.value.map { .init(rebasing: block[$0]) } }
 
   /// The record's headers, in order.
-  public var headers: [Header] { encodedHeaders.decoded }
+  public var headers: [Header] {
+    guard view.headersCount > 0 else { return [] }
+    return view.headers(in: block).map { header in
+      Header(String(decoding: block[header.key], as: UTF8.self), header.value.map { Array(block[$0]) })
+    }
+  }
 }

@@ -1,15 +1,46 @@
 internal import Bytes
+internal import CShims
 internal import Compression
 internal import Model
 internal import RecordBatch
 
 /// Iterates over the records of a consumed batch. Opens each of its record batches only when it gets there.
 struct RecordCursor {
-  /// The record batch being read, with the memory that contains its records.
-  private struct Opened {
-    let block: ByteSlice
+  /// The record batch being read, with the memory that contains its records. A class, so that it is not
+  /// copied for each of them.
+  private final class Opened {
+    /// How many records ahead memory is prefetched.
+    private static let prefetchDistance = 12
+
+    private let block: ByteSlice
+    private let records: UnsafeRawBufferPointer
     let header: RecordBatchHeader
-    var reader: RecordReader
+    private var reader: RecordReader
+
+    init(_ block: ByteSlice, _ header: RecordBatchHeader) {
+      self.block = block
+      self.header = header
+      records = block.withUnsafeBytes { $0 }
+      reader = RecordReader(records: records, header: header)
+    }
+
+    @inline(__always)
+    func next() throws(RecordBatchError) -> RecordView? {
+      let start = reader.position
+      let record = try reader.next()
+      // Another core has received these bytes, and each record's position depends on the one before, so each would
+      // wait for memory. Records are often of the same size.
+      let ahead = start + (reader.position - start) * Self.prefetchDistance
+      if ahead < records.count { newswire_prefetch(records.baseAddress?.advanced(by: ahead)) }
+      return record
+    }
+
+    @inline(__always)
+    func lend(_ record: RecordView) -> LentRecord {
+      LentRecord(
+        offset: record.offset(in: header).rawValue, timestamp: record.timestamp(in: header).rawValue, view: record,
+        block: records)
+    }
   }
 
   let batch: ConsumedBatch
@@ -24,21 +55,17 @@ struct RecordCursor {
   }
 
   /// The next record; nil at the end. It is valid until the cursor is advanced or released.
+  @inline(__always)
   mutating func next() throws(NewswireError) -> LentRecord? {
     do throws(RecordBatchError) {
       while true {
-        if opened == nil {
+        guard let opened, let record = try opened.next() else {
           guard position < batch.bytes.count else { return nil }
           try open()
-        }
-        // Advance the reader in place, because extracting it would copy it twice per record.
-        guard let record = try opened!.reader.next() else {
-          opened = nil
           continue
         }
-        let offset = record.offset(in: opened!.header).rawValue
-        guard offset >= batch.firstOffset, !opened!.header.attributes.isControl else { continue }
-        let lent = lend(record, offset)
+        let lent = opened.lend(record)
+        guard lent.offset >= batch.firstOffset, !opened.header.attributes.isControl else { continue }
         if let timestampMin {
           guard lent.timestamp >= timestampMin else { continue }
           self.timestampMin = nil
@@ -54,7 +81,7 @@ struct RecordCursor {
 
   private mutating func open() throws(RecordBatchError) {
     let rest = batch.bytes[position..<batch.bytes.count]
-    let (opened, size) = try rest.withUnsafeBytes { (bytes) throws(RecordBatchError) -> (Opened, Int) in
+    let opened = try rest.withUnsafeBytes { (bytes) throws(RecordBatchError) -> Opened in
       let view = try RecordBatchView(startOf: bytes)
       let block: ByteSlice
       if view.header.attributes.codec == CompressionCodec.none {
@@ -62,34 +89,9 @@ struct RecordCursor {
       } else {
         block = ByteSlice(try view.decompressed(with: decompressRecords))
       }
-      let records = block.withUnsafeBytes { $0 }
-      let reader = RecordReader(records: records, header: view.header)
-      return (Opened(block: block, header: view.header, reader: reader), view.header.sizeInBytes)
+      return Opened(block, view.header)
     }
     self.opened = opened
-    position += size
-  }
-
-  private func lend(_ record: RecordView, _ offset: Int64) -> LentRecord {
-    let block = opened!.block.withUnsafeBytes { $0 }
-    func part(_ range: Range<Int>?) -> UnsafeRawBufferPointer? {
-      range.map { UnsafeRawBufferPointer(rebasing: block[$0]) }
-    }
-    return LentRecord(
-      offset: offset, timestamp: record.timestamp(in: opened!.header).rawValue, key: part(record.key),
-      value: part(record.value), encodedHeaders: EncodedHeaders(record: record, block: block))
-  }
-}
-
-/// A record's headers, decoded on demand.
-struct EncodedHeaders {
-  fileprivate let record: RecordView
-  fileprivate let block: UnsafeRawBufferPointer
-
-  var decoded: [Header] {
-    guard record.headersCount > 0 else { return [] }
-    return record.headers(in: block).map { header in
-      Header(String(decoding: block[header.key], as: UTF8.self), header.value.map { Array(block[$0]) })
-    }
+    position += opened.header.sizeInBytes
   }
 }

@@ -80,14 +80,14 @@ final class RecordQueue: Sendable {
     waiter?.resume(with: result.map { nil })
   }
 
-  /// Removes a partition's batches. Calls `done`, now or later, once the reader is not processing one of them.
-  func withdraw(_ partition: TopicPartition, done: @escaping @Sendable () -> Void) {
+  /// Removes these partitions' batches. Calls `done`, now or later, once the reader is not processing one of them.
+  func withdraw(_ partitions: Set<TopicPartition>, done: @escaping @Sendable () -> Void) {
     let (isDone, hasRoom) = state.withLock { state in
-      state.batches.removeAll { $0.partition == partition }
+      state.batches.removeAll { partitions.contains($0.partition) }
       state.byteCount = 0
       state.batches.forEach { state.byteCount += $0.byteCount }
       let hasRoom = state.madeRoom(bytesMax)
-      guard state.inHands?.partition == partition else { return (true, hasRoom) }
+      guard let held = state.inHands?.partition, partitions.contains(held) else { return (true, hasRoom) }
       state.releases.append(done)
       return (false, hasRoom)
     }

@@ -252,7 +252,11 @@ final class GroupSession {
     guard !partitions.isEmpty else { return }
     for partition in partitions { progress[partition] = PartitionProgress(topicID: topicIDs[partition.topic] ?? []) }
     tell { await $0.onAssigned(partitions) }
-    begin(progress.filter { partitions.contains($0.key) })
+    begin(tokens(of: partitions))
+  }
+
+  private func tokens(of partitions: [TopicPartition]) -> [TopicPartition: PartitionProgress] {
+    partitions.reduce(into: [:]) { $0[$1] = progress[$1] }
   }
 
   /// Fetches the committed offsets and starts reading there.
@@ -321,11 +325,11 @@ final class GroupSession {
     _ partitions: [TopicPartition], then: @escaping @Sendable (GroupSession, [TopicPartition]) -> Void
   ) {
     guard !partitions.isEmpty else { return then(self, []) }
-    let tokens = progress.filter { partitions.contains($0.key) }
+    let tokens = tokens(of: partitions)
     for partition in partitions { progress[partition]?.revoke() }
     reading.unassign(partitions)
     let me = LoopBound(self, on: loop)
-    let withdrawal = Countdown(partitions.count) {
+    queue.withdraw(Set(partitions)) {
       me.execute { session in
         session.tell { listener in
           await listener.onRevoked(partitions)
@@ -333,7 +337,6 @@ final class GroupSession {
         }
       }
     }
-    for partition in partitions { queue.withdraw(partition) { withdrawal.step() } }
   }
 
   private func commitLast(
@@ -356,7 +359,7 @@ final class GroupSession {
     for partition in partitions { progress.removeValue(forKey: partition)?.revoke() }
     commits.lose(partitions)
     reading.unassign(partitions)
-    for partition in partitions { queue.withdraw(partition) {} }
+    queue.withdraw(Set(partitions)) {}
     tell { await $0.onLost(partitions) }
   }
 

@@ -51,8 +51,8 @@ struct RecordQueueTests {
     _ = queue.append(batch(a, 1..<2))
     _ = queue.append(batch(b, 0..<7))
     #expect(try await queue.next()?.partition == a)
-    queue.withdraw(a) { done.add(1, ordering: .relaxed) }
-    queue.withdraw(b) { done.add(10, ordering: .relaxed) }
+    queue.withdraw([a]) { done.add(1, ordering: .relaxed) }
+    queue.withdraw([b]) { done.add(10, ordering: .relaxed) }
     #expect(done.load(ordering: .relaxed) == 10)
     _ = queue.append(batch(b, 7..<8))
     #expect(try await queue.next()?.nextOffset == 8)
@@ -64,7 +64,7 @@ struct RecordQueueTests {
     let rooms = Atomic(0)
     let queue = RecordQueue(bytesMax: 100) { rooms.add(1, ordering: .relaxed) }
     #expect(queue.append(batch(a, 0..<1)) == true)
-    queue.withdraw(a) {}
+    queue.withdraw([a]) {}
     #expect(rooms.load(ordering: .relaxed) == 1)
   }
 

@@ -41,4 +41,7 @@ int newswire_is_cached(int fd, int64_t offset, size_t count);
 /// no longer, its parent.
 int newswire_end_with_parent(int parent, int signal);
 
+/// Asks the processor to load this address into its cache, without waiting. The address need not be valid.
+static inline void newswire_prefetch(const void *address) { __builtin_prefetch(address); }
+
 #endif
