@@ -1,4 +1,5 @@
 package import CMessages
+import Glibc
 
 /// Converts C values to Swift values. The input has been validated: lengths are correct and strings are UTF-8.
 package enum CValue {
@@ -57,13 +58,14 @@ extension Arena {
 
   /// A null-terminated copy of the text. protobuf-c ends strings at the first NUL, so any inside become U+FFFD.
   package func string(_ text: String) -> UnsafeMutablePointer<CChar> {
-    var text = text.utf8.contains(0) ? withoutNUL(text) : text
-    return text.withUTF8 { utf8 in
+    var text = text
+    let copy = text.withUTF8 { utf8 in
       let copy = raw(utf8.count + 1)
       if let source = utf8.baseAddress { copy.copyMemory(from: source, byteCount: utf8.count) }
       copy.storeBytes(of: 0, toByteOffset: utf8.count, as: UInt8.self)
       return copy.assumingMemoryBound(to: CChar.self)
     }
+    return strlen(copy) == text.utf8.count ? copy : string(withoutNUL(text))
   }
 
   private func withoutNUL(_ text: String) -> String {

@@ -12,7 +12,7 @@ struct RequestFacts {
   private(set) var isHead = false
   private(set) var isGRPC = false
   private(set) var encoding = Encoding.identity
-  private(set) var acceptsGzip = false
+  private var acceptedEncodings = UnsafeRawBufferPointer(start: nil, count: 0)
   private(set) var hasBinaryMetadata = false
   private(set) var timeout: Duration?
   private(set) var hasMalformedTimeout = false
@@ -23,6 +23,8 @@ struct RequestFacts {
       read(field.name, field.value)
     }
   }
+
+  var acceptsGzip: Bool { Self.names(acceptedEncodings, "gzip") }
 
   /// The path for error messages.
   var pathText: String { String(decoding: path.prefix(256), as: UTF8.self) }
@@ -39,7 +41,7 @@ struct RequestFacts {
       hasMalformedTimeout = timeout == nil
     case 13 where name.equals("grpc-encoding"):
       encoding = value.equals("gzip") ? .gzip : value.equals("identity") ? .identity : .unknown
-    case 20 where name.equals("grpc-accept-encoding"): acceptsGzip = Self.names(value, "gzip")
+    case 20 where name.equals("grpc-accept-encoding"): acceptedEncodings = value
     default:
       if name.count > 4, UnsafeRawBufferPointer(rebasing: name.suffix(4)).equals("-bin") { hasBinaryMetadata = true }
     }

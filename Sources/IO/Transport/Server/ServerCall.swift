@@ -29,7 +29,6 @@ final class ServerCall {
   private var headers: HeaderBlock
   private var deadline: Instant?
   private var requestsAreGzip = false
-  private var acceptsGzip = false
   /// True if the headers say that messages may be compressed.
   private var announcesGzip = false
   private var isAnswered = false
@@ -64,7 +63,6 @@ final class ServerCall {
     isAnswered = false
     initialMetadata = Metadata()
     let request = RequestFacts(block)
-    acceptsGzip = request.acceptsGzip
     requestsAreGzip = request.encoding == .gzip
     route = connection.router.routes.find(request.path)
     guard accepts(request), let route else { return }
@@ -128,7 +126,7 @@ final class ServerCall {
   /// Sends the headers. Has no effect if they have been sent.
   func sendHeaders(mayCompress: Bool = false) {
     guard !isAnswered, !stream.hasSentHeaders else { return }
-    let isGzip = mayCompress && acceptsGzip
+    let isGzip = mayCompress && RequestFacts(headers).acceptsGzip
     announcesGzip = isGzip
     guard !initialMetadata.isEmpty else {
       return stream.send(headers: isGzip ? StaticHeaders.gzipAnswer : StaticHeaders.answer)
