@@ -1,7 +1,10 @@
 """Checks the output and charts of `newswire bench`. The measured values are only checked for plausibility."""
 
 import json
+import signal
 import xml.etree.ElementTree as ElementTree
+
+from Harness.cluster import until
 
 SHARES = ("p50", "p90", "p99", "p99.9", "p99.99", "max")
 
@@ -119,3 +122,15 @@ def test_a_picture_is_drawn(newswire, tmp_path):
     words = [element.text for element in root.iter("{http://www.w3.org/2000/svg}text")]
     assert {"seconds", "latency, milliseconds", "throughput, MB/s", "p50", "p99.9"} <= set(words)
     assert sum(1 for _ in root.iter("{http://www.w3.org/2000/svg}polyline")) >= 6
+
+
+def test_an_interrupted_measurement_leaves_no_topic_behind(newswire, begin):
+    def topics():
+        return {word for word in newswire("topics", "list")[1].split() if word.startswith("bench-")}
+
+    before = topics()
+    running = begin("bench", "produce", "--rate", 100, "--records", 100_000)
+    until("the measurement has its topic", lambda: topics() - before)
+    running.send_signal(signal.SIGINT)
+    assert running.wait(20) == 130
+    assert topics() == before

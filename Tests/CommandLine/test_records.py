@@ -270,3 +270,9 @@ def test_records_as_large_as_the_topic_takes(newswire, topic):
     assert newswire("consume", topic, "--until-end")[1] == line * 2
     status, _, complaint = newswire("produce", topic, stdin="x" * 5_000_000)
     assert status == 1 and "bytes, the maximum" in complaint
+
+
+def test_a_missing_topic_is_noticed_without_any_input(newswire, topic):
+    assert newswire("produce", topic)[0] == 0
+    status, _, complaint = newswire("produce", "no-such-topic")
+    assert status == 1 and "no-such-topic" in complaint

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Glibc
 internal import NewswireClient
 internal import Runtime
 
@@ -167,15 +168,21 @@ struct BenchOptions: Sendable {
       } catch let error as NewswireError where error.reason == .topicAlreadyExists {}
       return try await body(BenchTopic(topic, client))
     }
+    let interruption = try Interruption()
     var random = SystemRandom()
     let name = "bench-\(String(random.next(), radix: 36))"
     try await client.admin.createTopic(name, partitions: partitions, replicationFactor: replicationFactor)
+    @Sendable func leave() async {
+      try? await client.admin.deleteTopic(name)
+      if interruption.isInterrupted { _exit(Interruption.status) }
+    }
+    interruption.onInterruption { Task(executorPreference: client.executor) { await leave() } }
     do {
       let results = try await body(BenchTopic(name, client))
       try await client.admin.deleteTopic(name)
       return results
     } catch {
-      try? await client.admin.deleteTopic(name)
+      await leave()
       throw error
     }
   }

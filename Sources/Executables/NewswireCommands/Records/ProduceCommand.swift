@@ -84,6 +84,8 @@ enum ProduceCommand {
         try await records.send(line, number: lines.count, to: producer)
         progress.update(records: acknowledgements.records, bytes: bytes)
       }
+      // Without a record, nothing has shown yet that the topic exists.
+      if lines.count == 0, !interruption.isInterrupted { _ = try await client.admin.describeTopics([topic]) }
     } catch {
       failure = error
     }
