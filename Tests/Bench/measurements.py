@@ -196,6 +196,24 @@ def end_to_end(cluster, settings, figures):
         figures.add(f"end to end, 1,000 records/s: {share}", result["latency_ms"][share], "ms", ("<", bound))
 
 
+def consumers(cluster, settings, figures):
+    """Compares what a hundred consumers of the same tail cost with what ten do. Each is a process of its own."""
+    cluster.create_topic("bench-tail", 1)
+    command = [str(settings.binaries / "newswire"), "consume", "bench-tail", "--from", "end"]
+    readers, costs = [], []
+    try:
+        for count in (10, 100):
+            while len(readers) < count:
+                readers.append(subprocess.Popen(command, env=cluster.environment, stdout=subprocess.DEVNULL))
+            result = cluster.bench("produce", "--topic", "bench-tail", "--rate", 1000, "--linger", "0ms", "--records", 5000,
+                                   "--warm-up", 4000)
+            costs.append(result["broker_cpu_microseconds_per_record"])
+    finally:
+        for reader in readers:
+            end(reader)
+    figures.add("100 consumers of one tail, 1,000 records/s, limit: 10: broker CPU", costs[1], "us/record", None, costs[0])
+
+
 # ---- many partitions
 
 
