@@ -126,6 +126,10 @@ bench: build ## measure what the project promises, beside a raw TLS pipe (BENCH=
 bench-failover: build ## measure what losing a broker costs, and what replication costs (BENCH="--rounds 5 --only kill")
 	@"$$(Tests/python-environment)" Tests/Bench/failover $(BENCH)
 
+.PHONY: bench-forwarding
+bench-forwarding: build ## measure calls through a broker that does not lead (BENCH="--only stream fetch")
+	@"$$(Tests/python-environment)" Tests/Bench/forwarding $(BENCH)
+
 .PHONY: bench-restart
 bench-restart: build ## measure how soon a broker serves again, with 50 GB of log (BENCH="--gigabytes 30")
 	@"$$(Tests/python-environment)" Tests/Bench/restart $(BENCH)

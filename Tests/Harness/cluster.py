@@ -212,11 +212,13 @@ class Cluster:
     def groups(self):
         return stubs.groups_grpc.GroupCoordinatorStub(self.channel("group-coordinator"))
 
-    def create_topic(self, name, partitions=1, replication_factor=0, **configs):
-        """Creates a topic, which must be usable immediately."""
+    def create_topic(self, name, partitions=1, replication_factor=0, on=(), **configs):
+        """Creates a topic, which must be usable immediately. `on` names the brokers of all its partitions."""
         new = stubs.coordinator.NewTopic(
             name=name, partitions=partitions, replication_factor=replication_factor, configs=configs
         )
+        for number in range(partitions if on else 0):
+            new.assignments.add(partition=number, replicas=on)
         request = stubs.coordinator.CreateTopicsRequest(topics=[new])
         created = self.coordinator().CreateTopics(request, timeout=60).topics[0]
         assert not created.HasField("error"), created.error
