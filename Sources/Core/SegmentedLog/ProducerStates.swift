@@ -142,7 +142,7 @@ public struct ProducerStates: Hashable, Sendable {
   }
 
   /// True if `sequence` comes after `other`, allowing for wrap-around.
-  static func isBehind(_ sequence: Int32, _ other: Int32) -> Bool {
+  public static func isBehind(_ sequence: Int32, _ other: Int32) -> Bool {
     let distance = (Int64(sequence) - Int64(other) + sequenceCount) % sequenceCount
     return distance > 0 && distance < sequenceCount / 2
   }

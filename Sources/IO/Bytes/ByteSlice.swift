@@ -69,6 +69,23 @@ public struct ByteSlice: Sendable {
     self = bytes.withUnsafeBytes { ByteSlice(copying: $0) }
   }
 
+  /// Creates a slice with the bytes of `parts`, one after another. A single part is not copied.
+  public init(joining parts: [ByteSlice]) {
+    guard parts.count > 1 else {
+      self = parts.first ?? .empty
+      return
+    }
+    let storage = ByteStorage(capacity: parts.reduce(0) { $0 + $1.count })
+    var count = 0
+    for part in parts {
+      part.withUnsafeBytes {
+        UnsafeMutableRawBufferPointer(start: storage.base + count, count: $0.count).copyMemory(from: $0)
+      }
+      count += part.count
+    }
+    self.init(storage, count: count)
+  }
+
   /// True if there are no bytes.
   public var isEmpty: Bool { count == 0 }
 

@@ -1,14 +1,25 @@
 internal import Model
 internal import RecordBatch
+internal import SegmentedLog
+
+/// A write that may have to wait for its turn in a `ForwardWindow`.
+protocol QueuedWrite {
+  /// Nil for a write without sequence numbers.
+  var producer: ProducerStamp? { get }
+  var sizeInBytes: Int { get }
+  /// True if both can go in one request.
+  func goes(with other: Self) -> Bool
+}
 
 /// Keeps the order of a stream's writes to each partition while they are on their way to other brokers or other loops.
 /// Belongs to the stream's loop.
 ///
-/// Each write to another broker is a separate call, so only sequence numbers keep them in order; without these, they go
-/// one at a time. The window never exceeds the number of batches that a leader remembers, so the oldest unanswered
-/// write can always be sent again. Writes to another loop go in a `Convoy`.
-final class ForwardWindow {
-  /// A write in flight.
+/// Each request to another broker is a separate call, so only sequence numbers keep them in order. Without these, one
+/// request goes at a time, with all writes that have gathered meanwhile. The window never exceeds the number of batches
+/// that a leader remembers, so the oldest unanswered write can always be sent again. Writes to another loop go in a
+/// `Convoy`.
+final class ForwardWindow<Write: QueuedWrite> {
+  /// A request in flight.
   struct Ticket {
     fileprivate let place: TopicPartition
     fileprivate let number: Int
@@ -22,27 +33,50 @@ final class ForwardWindow {
     var areUnderWay: [Bool] = []
   }
 
+  private struct Queue {
+    var writes: [Write] = []
+    /// How many of the first writes this broker has refused. They are older than the others.
+    var turnedBackCount = 0
+  }
+
   /// The number of batches that a leader remembers for each producer.
-  static let countMax = 5
+  private static var countMax: Int { 5 }
+  /// The most that is merged into one request. Even the smallest batches then stay within a request's 10,000.
+  private static var mergedBytesMax: Int { 512 << 10 }
+
+  private let send: ([Write]) -> Void
   private var ways: [TopicPartition: Way] = [:]
   private var convoys: [TopicPartition: (convoy: Convoy, unanswered: Int)] = [:]
-  /// Writes that this broker has refused and another may take, oldest first. They go before the next request.
-  private var turnedBack: [TopicPartition: [(producer: ProducerStamp?, body: () -> Void)]] = [:]
+  private var queues: [TopicPartition: Queue] = [:]
   /// The next request, which waits for its turn: its partitions and producers, and what to run.
   private var next: (writes: [TopicPartition: ProducerStamp?], body: () -> Void)?
 
-  /// Calls `body` as soon as these writes cannot overtake earlier ones. The producer is nil for writes without sequence
-  /// numbers. Only one caller can wait at a time: the stream's next request.
+  /// `send` gets the writes for one request when it is their turn, and calls `enter` unless it drops them.
+  init(send: @escaping ([Write]) -> Void) { self.send = send }
+
+  /// Calls `body` as soon as these writes to this broker cannot overtake earlier ones. The producer is nil for writes
+  /// without sequence numbers. Only one caller can wait at a time: the stream's next request.
   func whenFree(for writes: [TopicPartition: ProducerStamp?], _ body: @escaping () -> Void) {
     next = (writes, body)
     letNextGo()
   }
 
-  /// Calls `body` when it is the turn of a write that this broker has refused.
-  func whenFree(again place: TopicPartition, _ producer: ProducerStamp?, _ body: @escaping () -> Void) {
+  /// Sends a write to another broker when it is its turn.
+  func enqueue(_ write: Write, to place: TopicPartition) {
+    queues[place, default: Queue()].writes.append(write)
+    letGo(to: place)
+  }
+
+  /// Like `enqueue`, for a write that this broker has refused.
+  func enqueue(turnedBack write: Write, to place: TopicPartition) {
     // It had been waiting here for earlier records. The writes that fill the window now wait for this one.
-    if let producer, let latest = ways[place]?.producer, producer.precedes(latest) { return body() }
-    turnedBack[place, default: []].append((producer, body))
+    if let producer = write.producer, let latest = ways[place]?.producer, producer.precedes(latest) {
+      return send([write])
+    }
+    var queue = queues.removeValue(forKey: place) ?? Queue()
+    queue.writes.insert(write, at: queue.turnedBackCount)
+    queue.turnedBackCount += 1
+    queues[place] = queue
     letGo(to: place)
   }
 
@@ -63,7 +97,7 @@ final class ForwardWindow {
     letNextGo()
   }
 
-  /// Notes that a write is being sent to another broker.
+  /// Notes that a request is being sent to another broker.
   func enter(_ place: TopicPartition, _ producer: ProducerStamp?) -> Ticket {
     var way = ways[place] ?? Way(producer: producer)
     defer { ways[place] = way }
@@ -72,7 +106,7 @@ final class ForwardWindow {
     return Ticket(place: place, number: way.first + way.areUnderWay.count - 1)
   }
 
-  /// Notes that the write has been answered.
+  /// Notes that the request has been answered.
   func leave(_ ticket: Ticket) {
     guard var way = ways[ticket.place] else { return }
     way.areUnderWay[ticket.number - way.first] = false
@@ -84,17 +118,31 @@ final class ForwardWindow {
   }
 
   private func letGo(to place: TopicPartition) {
-    while let first = turnedBack[place]?.first, mayGo(place, first.producer) {
-      turnedBack[place]?.removeFirst()
-      if turnedBack[place]?.isEmpty == true { turnedBack[place] = nil }
-      first.body()
-    }
+    while let writes = takeRequest(to: place) { send(writes) }
     letNextGo()
+  }
+
+  /// Removes the writes for the next request, if one may go.
+  private func takeRequest(to place: TopicPartition) -> [Write]? {
+    guard let first = queues[place]?.writes.first, mayGo(place, first.producer),
+      var queue = queues.removeValue(forKey: place)
+    else { return nil }
+    var writes = [first]
+    var bytes = first.sizeInBytes
+    for write in queue.writes.dropFirst() {
+      bytes += write.sizeInBytes
+      guard bytes <= Self.mergedBytesMax, write.goes(with: first) else { break }
+      writes.append(write)
+    }
+    queue.writes.removeFirst(writes.count)
+    queue.turnedBackCount = max(0, queue.turnedBackCount - writes.count)
+    if !queue.writes.isEmpty { queues[place] = queue }
+    return writes
   }
 
   private func letNextGo() {
     guard let (writes, body) = next,
-      writes.allSatisfy({ mayGo($0, $1) && turnedBack[$0] == nil && convoys[$0]?.convoy.refusal == nil })
+      writes.allSatisfy({ mayGo($0, $1) && queues[$0] == nil && convoys[$0]?.convoy.refusal == nil })
     else { return }
     next = nil
     body()
@@ -108,8 +156,8 @@ final class ForwardWindow {
 }
 
 extension ProducerStamp {
-  /// True if `other` is a later stamp of the same producer and epoch. Sequence numbers wrap around.
+  /// True if `other` is a later stamp of the same producer and epoch.
   fileprivate func precedes(_ other: ProducerStamp) -> Bool {
-    id == other.id && epoch == other.epoch && (1..<1 << 30).contains((other.baseSequence &- baseSequence) & .max)
+    id == other.id && epoch == other.epoch && ProducerStates.isBehind(other.baseSequence, baseSequence)
   }
 }

@@ -5,30 +5,74 @@ internal import Model
 internal import Node
 internal import Observability
 internal import Partition
+internal import RecordBatch
 internal import Runtime
 internal import Synchronization
 internal import Transport
 
-/// One partition's part of a produce request, when another broker leads the partition or it has no leader.
+/// Writes to one partition that another broker leads, or none. They are sent as one request.
 struct ProduceForwarding: Sendable {
+  /// Where a write went, and the name of the node that reported it.
+  typealias Outcome = Result<(NewswireV1.ProducedPartition, String), Refusal>
+
   let calls: BrokerCalls
   let context: CallContext
-  let place: TopicPartition
-  let write: PartitionWrite
+  let topic: CalledTopic
+  /// At least one. Several only if none names a producer.
+  var writes: [PartitionWrite]
   let acks: Acks
   let leaderEpoch: Int32?
   let deadline: Instant
   /// Whether an earlier attempt, here or by the caller, may have left the records in a log.
-  let doubt: Doubt
+  var doubt: Doubt
 
-  /// Returns the outcome and the name of the node that reported it.
-  ///
+  private var place: TopicPartition { topic.place(writes[0].partition) }
+  private var isNumbered: Bool { writes[0].isNumbered }
+
+  /// Returns the outcome of each write.
+  func run() async -> [Outcome] {
+    do throws(Refusal) {
+      let (whole, node) = try await send()
+      return split(whole).map { .success(($0, node)) }
+    } catch {
+      guard writes.count > 1, Self.ofContent.contains(error.reason) else { return writes.map { _ in .failure(error) } }
+      return await runInHalves()
+    }
+  }
+
+  /// Finds out which writes the leader objects to, and writes the others.
+  private func runInHalves() async -> [Outcome] {
+    var outcomes: [Outcome] = []
+    for half in [writes[..<(writes.count / 2)], writes[(writes.count / 2)...]] {
+      var forwarding = self
+      forwarding.writes = Array(half)
+      forwarding.doubt = Doubt(false)
+      // After the deadline, the stream's next writes may be on their way.
+      let late = Outcome.failure(Refusal(.deadlineExceeded, "the records could not be sent to the leader in time"))
+      outcomes += monotonicNow() < deadline ? await forwarding.run() : half.map { _ in late }
+    }
+    return outcomes
+  }
+
+  /// The leader's answer as it would have been for each write alone.
+  private func split(_ whole: NewswireV1.ProducedPartition) -> [NewswireV1.ProducedPartition] {
+    guard writes.count > 1, acks != .none else { return writes.map { _ in whole } }
+    var part = whole
+    return writes.map { write in
+      defer { part.baseOffset &+= Int64(write.recordCount) }
+      if topic.configuration.timestampType == .createTime {
+        part.timestampMs = write.headers.lazy.map(\.maxTimestamp.rawValue).max() ?? whole.timestampMs
+      }
+      return part
+    }
+  }
+
   /// Records with sequence numbers are sent again until a leader takes them, because leaders detect duplicates. Others
   /// are sent again only if they cannot have arrived: a second copy would be written as well.
-  func run() async throws -> (NewswireV1.ProducedPartition, String) {
+  private func send() async throws(Refusal) -> (NewswireV1.ProducedPartition, String) {
     do {
       return try await calls.routing.route(
-        context, until: deadline, patience: write.isNumbered ? .zero : CallRouting.formerNodeMax,
+        context, until: deadline, patience: isNumbered ? .zero : CallRouting.formerNodeMax,
         responsible: { () throws(Refusal) in try calls.responsible(for: place) }, mayRepeat: mayRepeat,
         local: appendHere
       ) { channel, options in
@@ -58,11 +102,14 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.arise() }
-    guard write.isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
+    guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
     // Too few replicas at the new leader: the records may still be in the old leader's log, and come back with it.
     return CallRouting.isPassing(error) || refusal?.reason == .outcomeUnknown
       || refusal?.reason == .notEnoughReplicas && doubt.isThere
   }
+
+  /// Refusals of a whole request, before anything is appended, that a single batch can cause.
+  private static let ofContent: [ErrorReason] = [.invalidRequest, .messageTooLarge, .corruptRecordBatch, .unsupported]
 
   /// Refusals that are right even if the records may be in some log, because resending numbered records is safe.
   private static let ofNumbers: [ErrorReason] = [
@@ -71,11 +118,12 @@ struct ProduceForwarding: Sendable {
 
   private func appendHere() async throws -> (NewswireV1.ProducedPartition, String) {
     let batches = BatchesToAppend(
-      batches: write.batches, headers: write.headers, acks: acks, leaderEpoch: leaderEpoch.map { LeaderEpoch($0) })
+      batches: Handful(writes.flatMap(\.batches)), headers: writes.flatMap(\.headers), acks: acks,
+      leaderEpoch: leaderEpoch.map { LeaderEpoch($0) })
     let outcome: ProduceAcknowledgement = try await calls.lanes.on(place) { partition, completion in
       partition.append(batches, at: wallClock(), for: WaitingTask(completion))
     }
-    calls.metrics.recordsIn.add(write.recordCount)
+    calls.metrics.recordsIn.add(writes.reduce(0) { $0 + $1.recordCount })
     var part = NewswireV1.ProducedPartition(partition: place.partition.rawValue)
     if acks != .none { part.fill(outcome) }
     return (part, calls.nodeName)
@@ -91,21 +139,7 @@ struct ProduceForwarding: Sendable {
     let left = GoogleProtobuf.Duration(max(deadline - monotonicNow(), .milliseconds(1)))
     return NewswireV1.ProduceRequest(
       topicID: place.topic.bytes, partition: place.partition.rawValue, acks: wireAcks, timeout: left,
-      leaderEpoch: leaderEpoch, batches: .bytes(joined()))
-  }
-
-  private func joined() -> ByteSlice {
-    guard write.batches.count > 1 else { return write.batches.first ?? .empty }
-    let count = write.batches.reduce(0) { $0 + $1.count }
-    let storage = ByteStorage(capacity: count)
-    var position = 0
-    for batch in write.batches {
-      batch.withUnsafeBytes { bytes in
-        UnsafeMutableRawBufferPointer(start: storage.base + position, count: bytes.count).copyMemory(from: bytes)
-      }
-      position += batch.count
-    }
-    return ByteSlice(storage, count: count)
+      leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
   }
 }
 

@@ -22,6 +22,30 @@ final class ProduceOperation {
     case unordered(ProduceStream, bytes: Int)
   }
 
+  /// One partition's part of a request, on its way to another broker.
+  final class Part: QueuedWrite {
+    fileprivate let operation: ProduceOperation
+    fileprivate let index: Int
+    fileprivate let topic: CalledTopic
+    fileprivate let write: PartitionWrite
+
+    fileprivate init(_ operation: ProduceOperation, _ index: Int, _ topic: CalledTopic) {
+      self.operation = operation
+      self.index = index
+      self.topic = topic
+      write = operation.writes[index]
+    }
+
+    fileprivate var place: TopicPartition { topic.place(write.partition) }
+    var producer: ProducerStamp? { write.producer }
+    var sizeInBytes: Int { write.batches.reduce(0) { $0 + $1.count } }
+
+    func goes(with other: Part) -> Bool {
+      write.isAnonymous && other.write.isAnonymous && operation.acks == other.operation.acks
+        && operation.leaderEpoch == other.operation.leaderEpoch && operation.patience == other.operation.patience
+    }
+  }
+
   /// The maximum time a produce request may wait.
   private static let timeoutMax = Duration.seconds(30)
 
@@ -46,11 +70,11 @@ final class ProduceOperation {
   /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
   private var isHandOverAwaited: Bool
   /// Keeps the order of the stream's writes.
-  let window: ForwardWindow?
+  let window: ForwardWindow<Part>?
   /// The places in that window of the parts on their way to other brokers.
-  private var tickets: [Int: ForwardWindow.Ticket]?
+  private var tickets: [Int: ForwardWindow<Part>.Ticket]?
   /// The number of parts that wait for their turn in the window. The request does not expire meanwhile.
-  private var turnedBackCount = 0
+  private var queuedCount = 0
   private var waitingNumber: Int?
   private var patience = timeoutMax
   /// When the caller is told that the outcome is unknown.
@@ -59,14 +83,14 @@ final class ProduceOperation {
   /// Begins `request`. The caller is always answered on its own loop; if the request is refused, possibly at once.
   static func begin(
     _ request: NewswireV1.ProduceRequest, for caller: Caller, _ calls: BrokerCalls, on loop: EventLoop,
-    window: ForwardWindow? = nil
+    window: ForwardWindow<Part>? = nil
   ) {
     ProduceOperation(request, caller, calls, loop, window).start(request)
   }
 
   private init(
     _ request: NewswireV1.ProduceRequest, _ caller: Caller, _ calls: BrokerCalls, _ loop: EventLoop,
-    _ window: ForwardWindow?
+    _ window: ForwardWindow<Part>?
   ) {
     self.caller = caller
     self.calls = calls
@@ -123,7 +147,7 @@ final class ProduceOperation {
 
   /// Called when the deadline has passed: the outcome of unanswered parts is unknown.
   func expire() {
-    guard turnedBackCount == 0 else { return }
+    guard queuedCount == 0 else { return }
     let refusal = Refusal(.outcomeUnknown, "the records were not acknowledged within \(patience)")
     guard !answeredParts.isEmpty, let topic else { return finish(.failure(refusal)) }
     for index in parts.indices where !answeredParts.contains(index) { parts[index].error = API.ErrorDetail(refusal) }
@@ -227,18 +251,29 @@ final class ProduceOperation {
         partition: $0.partition.rawValue, recordCount: Int32($0.recordCount), recordIndexes: $0.recordIndexes)
     }
     guard let window else { return handOver(topic) }
-    let places = writes.map { (topic.place($0.partition), $0.producer) }
+    let places = writes.lazy.filter { self.staysHere($0.partition, topic) }.map {
+      (topic.place($0.partition), $0.producer)
+    }
     window.whenFree(for: Dictionary(places) { $1 }) { [self] in handOver(topic) }
   }
 
   private func handOver(_ topic: CalledTopic) {
     guard !isAnswered else { return }
     for index in writes.indices {
-      let partition = writes[index].partition
-      let staysHere = topic.leader(of: partition) == calls.id || window?.hasConvoy(to: topic.place(partition)) == true
-      if staysHere { append(index, topic) } else { forward(index, topic) }
+      if staysHere(writes[index].partition, topic) {
+        append(index, topic)
+      } else if let window {
+        queuedCount += 1
+        window.enqueue(Part(self, index, topic), to: topic.place(writes[index].partition))
+      } else {
+        forward([Part(self, index, topic)])
+      }
     }
     tellHandedOver()
+  }
+
+  private func staysHere(_ partition: PartitionIndex, _ topic: CalledTopic) -> Bool {
+    topic.leader(of: partition) == calls.id || window?.hasConvoy(to: topic.place(partition)) == true
   }
 
   private func append(_ index: Int, _ topic: CalledTopic) {
@@ -285,40 +320,40 @@ final class ProduceOperation {
   /// Forwards a write that this broker has refused or left in doubt; in a stream, when it is its turn.
   private func tryElsewhere(_ index: Int, _ topic: CalledTopic, after refusal: Refusal) {
     let isInDoubt = refusal.reason == .outcomeUnknown
+    let part = Part(self, index, topic)
     // Later writes may already be waiting at the next leader for one that is in doubt.
-    guard let window, case .stream(let stream, _) = caller, !isInDoubt else {
-      return forward(index, topic, isInDoubt: isInDoubt)
-    }
-    turnedBackCount += 1
-    window.whenFree(again: topic.place(writes[index].partition), writes[index].producer) { [self] in
-      turnedBackCount -= 1
-      guard !stream.isOver, !lane.isStopping else { return refused(index, refusal) }
-      deadline = loop.now + patience
-      forward(index, topic)
-    }
+    guard let window, !isInDoubt else { return forward([part], isInDoubt: isInDoubt) }
+    queuedCount += 1
+    window.enqueue(turnedBack: part, to: part.place)
   }
 
-  /// Forwards the write to the partition's leader, waiting for one if necessary. `isInDoubt` means that the records may
-  /// already be in a log.
-  private func forward(_ index: Int, _ topic: CalledTopic, isInDoubt: Bool = false) {
-    let place = topic.place(writes[index].partition)
+  /// Forwards parts of a stream's requests that have waited for their turn. Their time counts from now.
+  static func sendInTurn(_ parts: [Part]) {
+    guard let first = parts.first?.operation, case .stream(let stream, _) = first.caller else { return }
+    for part in parts {
+      part.operation.queuedCount -= 1
+      part.operation.deadline = first.loop.now + first.patience
+    }
+    guard stream.isOver || first.lane.isStopping else { return first.forward(parts) }
+    for part in parts { part.operation.refused(part.index, Refusal(.shuttingDown, "this broker is stopping")) }
+  }
+
+  /// Forwards parts, the first of which is this request's, to their partition's leader, waiting for one if necessary.
+  /// `isInDoubt` means that the records may already be in a log.
+  private func forward(_ parts: [Part], isInDoubt: Bool = false) {
+    let first = parts[0]
     let forwarding = ProduceForwarding(
-      calls: calls, context: context, place: place, write: writes[index], acks: acks,
+      calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
       leaderEpoch: leaderEpoch, deadline: deadline, doubt: Doubt(isInDoubt))
-    tickets?[index] = window?.enter(place, writes[index].producer)
-    let me = LoopBound(self, on: loop)
+    tickets?[first.index] = window?.enter(first.place, first.producer)
+    let parts = LoopBound(parts, on: loop)
     Task(executorPreference: loop) {
-      let result: Result<(API.ProducedPartition, String), Refusal>
-      do {
-        result = .success(try await forwarding.run())
-      } catch {
-        result = .failure(Refusal(error))
-      }
-      me.execute { [result] in $0.forwarded(index, result) }
+      let outcomes = await forwarding.run()
+      parts.execute { for (part, outcome) in zip($0, outcomes) { part.operation.forwarded(part.index, outcome) } }
     }
   }
 
-  private func forwarded(_ index: Int, _ result: Result<(NewswireV1.ProducedPartition, String), Refusal>) {
+  private func forwarded(_ index: Int, _ result: ProduceForwarding.Outcome) {
     if let ticket = tickets?.removeValue(forKey: index) { window?.leave(ticket) }
     guard !isAnswered else { return }
     switch result {

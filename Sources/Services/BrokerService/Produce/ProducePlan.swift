@@ -23,6 +23,9 @@ struct PartitionWrite: Sendable {
   /// True if every batch has a sequence number from its producer. It can then be sent again without being written
   /// twice.
   var isNumbered: Bool { headers.allSatisfy { $0.producer.map { $0.baseSequence >= 0 } ?? false } }
+
+  /// True if no batch names a producer.
+  var isAnonymous: Bool { headers.allSatisfy { $0.producer == nil } }
 }
 
 /// A produce request, validated and split by partition.

@@ -46,7 +46,7 @@ final class ProduceStream: StreamHandler {
   private var callerIsDone = false
   private(set) var isOver = false
   private var ending: Int?
-  private let window = ForwardWindow()
+  private let window = ForwardWindow(send: ProduceOperation.sendInTurn)
 
   init(_ call: StreamCall<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>, _ calls: BrokerCalls) {
     self.call = call
