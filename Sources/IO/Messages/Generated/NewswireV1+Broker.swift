@@ -398,7 +398,7 @@ extension NewswireV1 {
 
   /// Which partitions to read once, and how.
   public struct FetchRequest: Message {
-    /// The partitions; at least one, at most 10,000.
+    /// The partitions; at least one, at most 10,000. The first is served first: rotate them so that none starves.
     public var partitions: [NewswireV1.FetchPartition] = []
     /// The form of the records. Default: structured.
     public var form: NewswireV1.RecordsForm = .init(rawValue: 0)
@@ -1107,8 +1107,8 @@ extension NewswireV1 {
     /// Like Produce, with many requests in flight in one call. Every request gets a response with its `correlation_id`, in
     /// order for each partition. If a request is refused, its response has `error` set, and the call continues. The call
     /// ends with OK when the client has closed its side and every request has been answered.
-    /// Requests without a producer id are forwarded to another broker one at a time for each partition, to keep their
-    /// order. For higher throughput, use a producer id or call the leader.
+    /// Requests without a producer id that wait to be forwarded to the same partition go together. Of those with one, five
+    /// go at a time for each partition.
     /// The broker stops reading while 512 requests, or 8 MiB of records, are unanswered. When it shuts down, it answers
     /// the requests that it has begun, and then ends the call with SHUTTING_DOWN.
     public static let produceStream = Method<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>(

@@ -15,8 +15,10 @@ extension BrokerCalls {
   func listOffsets(
     _ request: API.ListOffsetsRequest, _ context: CallContext
   ) async throws -> API.ListOffsetsResponse {
+    let listed = await listElsewhere(request.partitions.prefix(Self.itemsMax), context)
     let partitions = try await each(request.partitions, context) { [self] item, topic, place in
-      try await onLeader(
+      if let answer = listed[item] { return answer }
+      return try await onLeader(
         place, context, API.Broker.listOffsets, API.ListOffsetsRequest(partitions: [item]),
         local: { [self] in try await listOffset(item, place) }, remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
@@ -28,6 +30,31 @@ extension BrokerCalls {
     }
     context.answer?.trailers = trailers
     return API.ListOffsetsResponse(partitions: partitions)
+  }
+
+  /// Asks each other broker once for all items whose partitions it leads. Leaves out what is not answered promptly and
+  /// without an error: those items then follow their leaders one by one.
+  private func listElsewhere(
+    _ items: ArraySlice<API.ListOffsetsPartition>, _ context: CallContext
+  ) async -> [API.ListOffsetsPartition: API.ListedOffset] {
+    guard items.count > 1, routing.mayForward(context) else { return [:] }
+    let image = view.image
+    let shares = Dictionary(grouping: items) {
+      try? image.topic(called: $0.topic, id: $0.topicID).state(of: $0.partition).leader
+    }
+    let options = CallRouting.options(context, until: monotonicNow() + CallRouting.formerNodeMax)
+    return await withTaskGroup(of: [(API.ListOffsetsPartition, API.ListedOffset)].self) { group in
+      for case (let leader?, let share) in shares where leader != id {
+        guard let address = image.broker(leader)?.registration.listeners.first else { continue }
+        let channel = channels.channel(to: address, on: context.loop)
+        group.addTask {
+          let response = try? await channel.unary(
+            API.Broker.listOffsets, API.ListOffsetsRequest(partitions: share), options: options)
+          return zip(share, response?.partitions ?? []).filter { $1.error == nil }
+        }
+      }
+      return await group.reduce(into: [:]) { $0.merge($1) { first, _ in first } }
+    }
   }
 
   private func listOffset(

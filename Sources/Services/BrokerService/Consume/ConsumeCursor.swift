@@ -13,11 +13,12 @@ protocol CursorOwner: AnyObject {
   func took(_ step: ReadStep, _ cursor: ConsumeCursor)
   /// The partition could not be opened.
   func fail(_ cursor: ConsumeCursor, _ refusal: Refusal)
+  /// The relay that reads from the broker at the other end of `channel`.
+  func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay
 }
 
 /// Reads one partition, keeps its position, and follows the leader. Belongs to the call's loop.
 final class ConsumeCursor {
-  private typealias API = NewswireV1
   private static let retryAfter = Duration.milliseconds(50)
   /// How long to wait for a partition without a leader.
   private static let holdMax = Duration.seconds(30)
@@ -59,6 +60,9 @@ final class ConsumeCursor {
     self.owner = owner
   }
 
+  /// The relay through which it reads; nil unless it reads from another broker.
+  var relay: (any ReadRelay)? { (source as? RemoteSource)?.relay }
+
   /// Opens the replica to read from, and tells the owner when the cursor is ready.
   func open() {
     guard !isClosed else { return }
@@ -79,12 +83,14 @@ final class ConsumeCursor {
 
   /// Reads from another broker while the metadata says so. That broker would not tell if it was stopped or cut off.
   private func openElsewhere(_ channel: Channel, _ choice: Choice) {
-    let options = CallRouting.options(context, until: context.deadline)
-    let remote = RemoteSource(request, channel, options, on: context.loop, wake: { [weak self] in self?.wake() })
+    guard let relay = owner?.relay(over: channel, wishes) else { return }
+    let remote = RemoteSource(
+      place, at: start, leaderEpoch: leaderEpoch, bytesMax: wishes.bytesMax, relay: relay,
+      wake: { [weak self] in self?.wake() })
     source = remote
     watch(choice) { [weak self, weak remote] in
       self?.isStale = true
-      remote?.leaderChanged()
+      remote?.close(Refusal(.leaderNotAvailable, "another broker leads now"))
     }
     owner?.isReady(self)
   }
@@ -241,25 +247,6 @@ final class ConsumeCursor {
   private func isMendedElsewhere(_ refusal: Refusal) -> Bool {
     let isr = calls.lanes.here(context.loop).image.partition(place)?.isr ?? []
     return refusal.reason == .dataCorrupt && isr.count > 1
-  }
-
-  // MARK: Another broker
-
-  private var request: NewswireV1.ConsumeRequest {
-    let from: NewswireV1.ConsumePartition.OneOfStart =
-      switch start {
-      case .offset(let offset): .offset(offset.rawValue)
-      case .timestamp(let time): .timestampMs(time.rawValue)
-      case .beginning: .beginning(true)
-      case .end: .end(true)
-      }
-    return NewswireV1.ConsumeRequest(
-      partitions: [
-        API.ConsumePartition(
-          topicID: place.topic.bytes, partition: place.partition.rawValue, start: from,
-          leaderEpoch: leaderEpoch?.rawValue)
-      ], form: wishes.isStructured ? .structured : .batches, untilEnd: wishes.untilEnd,
-      maxBytes: Int32(min(wishes.bytesMax, RemoteSource.answerBytesMax)), rack: wishes.rack, checked: wishes.isChecked)
   }
 }
 

@@ -74,9 +74,9 @@ struct ConsumePlan: Sendable {
     }
   }
 
-  /// The maximum size of the next answer. Batches are sent from their files, and take no memory.
-  static func bytesMax(_ wishes: ReadWishes, in context: CallContext) -> Int {
-    !wishes.isStructured || context.hasRoomForLarge ? wishes.bytesMax : min(wishes.bytesMax, bytesMaxWhenShort)
+  /// Limits the size of the next answer while memory is short. Batches are sent from their files, and take no memory.
+  static func limit(_ bytes: Int, _ wishes: ReadWishes, in context: CallContext) -> Int {
+    !wishes.isStructured || context.hasRoomForLarge ? bytes : min(bytes, bytesMaxWhenShort)
   }
 
   private static func parts(

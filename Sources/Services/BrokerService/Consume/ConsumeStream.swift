@@ -18,6 +18,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
   private var cursors: [ConsumeCursor] = []
   /// Cursors that may have something to send, in order of their turns.
   private var ready: [ConsumeCursor] = []
+  private var relays = ReadRelays()
   private var readingCount = 0
   /// The memory reserved for the answers being read.
   private var reservedBytes = 0
@@ -72,6 +73,10 @@ final class ConsumeStream: StreamHandler, CursorOwner {
 
   func onClosed(_ end: CallEnd) { close() }
 
+  func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay {
+    relays.relay(over: channel, wishes) { ConsumeRelay(channel, wishes, call.context) }
+  }
+
   // MARK: Turns
 
   /// The cursor may have something to send.
@@ -87,7 +92,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     while !ready.isEmpty, readingCount < Self.readingMax, call.isWritable, !isOver {
       let cursor = ready.removeFirst()
       readingCount += 1
-      let bytes = ConsumePlan.bytesMax(cursor.wishes, in: call.context)
+      let bytes = ConsumePlan.limit(cursor.wishes.bytesMax, cursor.wishes, in: call.context)
       if cursor.wishes.isStructured { reserve(bytes) }
       cursor.read(bytesMax: bytes)
     }

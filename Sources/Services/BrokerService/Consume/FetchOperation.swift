@@ -13,29 +13,29 @@ internal import Transport
 /// itself alive until it has answered.
 final class FetchOperation: CursorOwner {
   private typealias API = NewswireV1
-  private static let waitMax = Duration.seconds(60)
+  static let waitMax = Duration.seconds(60)
   /// How much longer to wait for partitions that have not answered when others have: another broker may have to be
   /// asked.
   private static let silenceMax = Duration.seconds(2)
+  /// How long partitions wait for those before them to read first.
+  private static let turnsPatience = Duration.milliseconds(200)
 
   private let request: NewswireV1.FetchRequest
   private let call: UnaryCall<NewswireV1.FetchResponse>
   private let calls: BrokerCalls
   private let lane: BrokerLane
-  private var cursors: [ConsumeCursor] = []
-  private var settled: Set<Int> = []
+  /// By the index in the request; nil for a partition that was refused at once.
+  private var cursors: [ConsumeCursor?] = []
+  private var relays = ReadRelays()
   private var answers: [NewswireV1.FetchedPartition] = []
   /// The batches of each partition.
   private var payloads: [[Payload]] = []
   /// How many bytes each partition has given.
   private var sizes: [Int] = []
-  /// Cursors waiting for their turn. Only one reads at a time, so that the first partitions get their share of the
-  /// bytes first.
-  private var ready: [ConsumeCursor] = []
+  private var turns = FetchTurns()
+  /// Only one reads at a time, so that the first partitions get their share of the bytes first.
   private var reading: ConsumeCursor?
   private var isPumping = false
-  /// The number of partitions without an answer, because they are being opened or another broker is being asked.
-  private var silentCount = 0
   private var bytes = 0
   /// The memory reserved for the records in the answer and for those being read.
   private var reservedBytes = 0
@@ -43,8 +43,7 @@ final class FetchOperation: CursorOwner {
   private var bytesMin = 0
   private var isWaitOver = false
   private var hasFailures = false
-  private var timer: LoopTimer?
-  private var silenceTimer: LoopTimer?
+  private var timers: [LoopTimer] = []
   private var ending: Int?
   private var keptAlive: FetchOperation?
 
@@ -87,22 +86,23 @@ final class FetchOperation: CursorOwner {
         topic: $0.topic, topicID: $0.topicID, partition: $0.partition, highWatermark: -1, logStartOffset: -1,
         lastStableOffset: -1, nextOffset: $0.offset)
     }
-    for index in request.partitions.indices { prepare(index, isStructured) }
+    cursors = request.partitions.indices.map { cursor(at: $0, isStructured) }
     isWaitOver = wait == .zero
-    if !isWaitOver {
-      timer = call.loop.schedule(after: wait) { [weak self] in self?.endWait() }
-    }
-    silenceTimer = call.loop.schedule(after: wait + Self.silenceMax) { [weak self] in self?.endSilence() }
+    if !isWaitOver { after(wait) { $0.endWait() } }
+    after(wait + Self.silenceMax) { $0.endSilence() }
     ending = lane.whenStopping { [weak self] in
+      self?.turns.giveUpOrder()
       self?.endWait()
       self?.giveUpSilent(Refusal(.shuttingDown, "this broker is stopping"))
     }
-    silentCount = cursors.count
-    for cursor in cursors { cursor.open() }
-    answerIfEnough()
+    openCursors()
   }
 
-  private func prepare(_ index: Int, _ isStructured: Bool) {
+  private func after(_ delay: Duration, _ body: @escaping (FetchOperation) -> Void) {
+    timers.append(call.loop.schedule(after: delay) { [weak self] in self.map(body) })
+  }
+
+  private func cursor(at index: Int, _ isStructured: Bool) -> ConsumeCursor? {
     let wanted = request.partitions[index]
     do throws(Refusal) {
       let topic = try lane.image.topic(called: wanted.topic, id: wanted.topicID)
@@ -119,37 +119,59 @@ final class FetchOperation: CursorOwner {
       let part = ConsumePlan.Part(
         topic: topic.name, place: topic.place(wanted.partition), start: .offset(Offset(wanted.offset)),
         leaderEpoch: nil)
-      cursors.append(ConsumeCursor(part, wishes, calls, call.context, index: index, owner: self))
+      return ConsumeCursor(part, wishes, calls, call.context, index: index, owner: self)
     } catch {
       refuse(index, error)
+      return nil
     }
   }
+
+  private func openCursors() {
+    turns = FetchTurns(cursors.compactMap { $0?.index })
+    after(Self.turnsPatience) {
+      $0.turns.giveUpOrder()
+      $0.pump()
+    }
+    // Nothing is read before it is known which partitions share a relay.
+    isPumping = true
+    for cursor in cursors { cursor?.open() }
+    isPumping = false
+    turns.gather { cursors[$0]?.relay.map(ObjectIdentifier.init) }
+    pump()
+  }
+
+  func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay {
+    relays.relay(over: channel, wishes) {
+      FetchRelay(channel, wishes, call.context) { [weak self] in self?.room(wishes) ?? 0 }
+    }
+  }
+
+  /// How many more bytes may be read.
+  private func room(_ wishes: ReadWishes) -> Int { ConsumePlan.limit(bytesMax - bytes, wishes, in: call.context) }
 
   // MARK: Turns
 
   func isReady(_ cursor: ConsumeCursor) {
-    ready.append(cursor)
+    turns.isReady(cursor.index)
     pump()
   }
 
   private func pump() {
     guard !isPumping else { return }
     isPumping = true
-    while reading == nil, !ready.isEmpty, keptAlive != nil {
-      let cursor = ready.removeFirst()
-      guard bytes < bytesMax else {
-        settle(cursor)
-        continue
-      }
+    while reading == nil, keptAlive != nil, bytes < bytesMax, let index = turns.next(), let cursor = cursors[index] {
+      guard turns.silent.contains(index) || wantsMore else { continue }
       reading = cursor
-      let most = max(1, ConsumePlan.bytesMax(cursor.wishes, in: call.context) - sizes[cursor.index])
-      let next = bytes == 0 ? most : min(most, bytesMax - bytes)
+      let next = max(1, min(cursor.wishes.bytesMax - sizes[index], room(cursor.wishes)))
       if cursor.wishes.isStructured { reserve(bytes + next) }
       cursor.read(bytesMax: next)
     }
     isPumping = false
     answerIfEnough()
   }
+
+  /// True while partitions that have answered are asked again.
+  private var wantsMore: Bool { !isWaitOver && bytes < bytesMin }
 
   private func reserve(_ bytes: Int) {
     call.context.reserve(bytes - reservedBytes)
@@ -165,7 +187,7 @@ final class FetchOperation: CursorOwner {
     case .waiting: break
     case .failed(let refusal):
       refuse(cursor.index, refusal)
-      settle(cursor)
+      turns.settle(cursor.index)
     }
     if cursor.wishes.isStructured { reserve(bytes) }
     pump()
@@ -174,20 +196,21 @@ final class FetchOperation: CursorOwner {
   func fail(_ cursor: ConsumeCursor, _ refusal: Refusal) {
     guard keptAlive != nil else { return }
     refuse(cursor.index, refusal)
-    settle(cursor)
-    answerIfEnough()
+    turns.settle(cursor.index)
+    pump()
   }
 
   private func take(_ answer: NewswireV1.ConsumeResponse, _ cursor: ConsumeCursor) {
     let index = cursor.index
-    settle(cursor)
+    turns.settle(index)
     answers[index].highWatermark = answer.highWatermark
     answers[index].logStartOffset = answer.logStartOffset
     answers[index].lastStableOffset = answer.lastStableOffset
     answers[index].leaderEpoch = answer.leaderEpoch
     let isEmpty = answer.batches.count == 0 && answer.records.isEmpty
     let size = answer.batches.count + answer.records.reduce(0) { $0 + $1.roughSize }
-    guard bytes == 0 || bytes + size <= bytesMax else {
+    let wasFullElsewhere = answer.highWatermark < 0
+    guard bytes == 0 || bytes + size <= bytesMax && !wasFullElsewhere else {
       // What does not fit is left for the next fetch, which need not wait for it. The answer counts as full, or every
       // other partition would be read in vain.
       bytesMax = bytes
@@ -203,12 +226,7 @@ final class FetchOperation: CursorOwner {
       answers[index].records += answer.records
     }
     // Asked again, the cursor waits until there is more.
-    if !isWaitOver, bytes < bytesMin, sizes[index] < cursor.wishes.bytesMax { ready.append(cursor) }
-  }
-
-  /// Notes that the partition has answered.
-  private func settle(_ cursor: ConsumeCursor) {
-    if settled.insert(cursor.index).inserted { silentCount -= 1 }
+    if wantsMore, sizes[index] < cursor.wishes.bytesMax { turns.isReady(index) }
   }
 
   /// Reports an error of the partition. If it has already given records, they are returned, and the next fetch gets the
@@ -230,35 +248,32 @@ final class FetchOperation: CursorOwner {
   /// Stops waiting for more records. Partitions that have not answered still have to.
   private func endWait() {
     isWaitOver = true
-    ready.removeAll { settled.contains($0.index) }
-    if let cursor = reading, settled.contains(cursor.index) { reading = nil }
+    if let cursor = reading, !turns.silent.contains(cursor.index) { reading = nil }
     pump()
   }
 
   private func endSilence() {
-    silenceTimer = nil
-    guard silentCount < cursors.count || hasFailures else {
+    guard turns.silent.count < cursors.count else {
       // There is nothing to answer with yet, so hold the call until its deadline.
-      silenceTimer = call.loop.schedule(after: Self.silenceMax) { [weak self] in self?.endSilence() }
-      return
+      return after(Self.silenceMax) { $0.endSilence() }
     }
     giveUpSilent(Refusal(.leaderNotAvailable, "the partition's leader has not answered in time"))
   }
 
   /// Answers without the partitions that are still silent.
   private func giveUpSilent(_ refusal: Refusal) {
-    guard keptAlive != nil, silentCount > 0 else { return }
+    guard keptAlive != nil, !turns.silent.isEmpty else { return }
     reading = nil
-    for cursor in cursors where !settled.contains(cursor.index) {
-      refuse(cursor.index, refusal)
-      settle(cursor)
+    for index in turns.silent {
+      refuse(index, refusal)
+      turns.settle(index)
     }
     answerIfEnough()
   }
 
   private func answerIfEnough() {
-    guard keptAlive != nil, reading == nil, silentCount <= 0 || bytes >= bytesMax,
-      bytes >= bytesMin || isWaitOver || hasFailures
+    guard keptAlive != nil, reading == nil, turns.silent.isEmpty || bytes >= bytesMax,
+      !wantsMore || hasFailures
     else { return }
     let call = call
     call.trailers = calls.trailers
@@ -286,14 +301,11 @@ final class FetchOperation: CursorOwner {
 
   private func close() {
     reserve(0)
-    for cursor in cursors { cursor.close() }
+    for cursor in cursors { cursor?.close() }
     cursors = []
-    ready = []
     reading = nil
-    timer?.cancel()
-    timer = nil
-    silenceTimer?.cancel()
-    silenceTimer = nil
+    for timer in timers { timer.cancel() }
+    timers = []
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
     keptAlive = nil
   }
@@ -301,15 +313,7 @@ final class FetchOperation: CursorOwner {
 
 /// The payloads' bytes, concatenated. Blocks.
 private func joined(_ payloads: [Payload]) throws(Refusal) -> ByteSlice {
-  let storage = ByteStorage(capacity: payloads.reduce(0) { $0 + $1.count })
-  var position = 0
-  for payload in payloads {
-    let bytes: ByteSlice
-    do throws(LogFailure) { bytes = try payload.contents() } catch { throw error.refusal("fetch") }
-    bytes.withUnsafeBytes { source in
-      UnsafeMutableRawBufferPointer(start: storage.base + position, count: source.count).copyMemory(from: source)
-    }
-    position += bytes.count
-  }
-  return ByteSlice(storage, count: position)
+  do throws(LogFailure) {
+    return ByteSlice(joining: try payloads.map { (payload) throws(LogFailure) in try payload.contents() })
+  } catch { throw error.refusal("fetch") }
 }

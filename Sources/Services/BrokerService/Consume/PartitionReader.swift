@@ -33,6 +33,7 @@ struct ReadWishes: Sendable {
   var isChecked = false
   /// True if a follower may be read.
   var mayFollow: Bool { !rack.isEmpty }
+  var form: NewswireV1.RecordsForm { isStructured ? .structured : .batches }
 }
 
 /// The result of one reading step.

@@ -8,8 +8,8 @@ internal import SegmentedLog
 /// Splits the records of batches into parts that each fit into one answer.
 struct PartsOfRecords {
   /// An upper bound for a record's overhead on the wire: offset, timestamp, tags and lengths.
-  private static let recordOverhead = 40
-  private static let headerOverhead = 12
+  fileprivate static let recordOverhead = 40
+  fileprivate static let headerOverhead = 12
 
   let from: Offset
   private let bytesMax: Int
@@ -117,5 +117,13 @@ struct PartsRead: Sendable {
     }
     guard expected == read.nextOffset else { throw .invalidField("lastOffset", expected.rawValue - 1) }
     return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)
+  }
+}
+
+extension NewswireV1.Record {
+  /// The approximate size in bytes.
+  var roughSize: Int {
+    PartsOfRecords.recordOverhead + (key?.count ?? 0) + (value?.count ?? 0)
+      + headers.reduce(0) { $0 + PartsOfRecords.headerOverhead + $1.key.utf8.count + ($1.value?.count ?? 0) }
   }
 }

@@ -1,0 +1,126 @@
+internal import Bytes
+internal import Messages
+internal import Model
+internal import Node
+internal import Runtime
+internal import Transport
+
+/// A `Consume` call to another broker, for the partitions that are opened within one turn of the loop.
+///
+/// Answers waiting for callers use up memory that everything received by this broker shares. So little may wait for
+/// each caller. If a caller stops reading, the call is cancelled, and later repeated from there.
+final class ConsumeRelay: ReadRelay, ClientStreamHandler {
+  /// With this many bytes waiting for the caller, the other broker is paused. Also the size of one answer.
+  private static let bytesMax = 256 << 10
+  /// How long the caller may take nothing while the other broker is paused.
+  private static let patience = Duration.seconds(5)
+
+  private let channel: Channel
+  private let wishes: ReadWishes
+  private let context: CallContext
+  private var sources: [TopicPartition: RemoteSource] = [:]
+  private var stream: ClientStreamCall<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>?
+  private var bytes = 0
+  /// Runs while the other broker is paused.
+  private var pause: LoopTimer?
+  private(set) var takesMore = true
+
+  init(_ channel: Channel, _ wishes: ReadWishes, _ context: CallContext) {
+    self.channel = channel
+    self.wishes = wishes
+    self.context = context
+    let relay = LoopBound(self, on: context.loop)
+    context.loop.execute { relay.value.begin() }
+  }
+
+  private func begin() {
+    takesMore = false
+    guard !sources.isEmpty else { return }
+    let request = NewswireV1.ConsumeRequest(
+      partitions: sources.values.sorted { $0.place < $1.place }.map(\.wanted), form: wishes.form,
+      untilEnd: wishes.untilEnd, maxBytes: Int32(min(wishes.bytesMax, Self.bytesMax)), rack: wishes.rack,
+      checked: wishes.isChecked)
+    let options = CallRouting.options(context, until: context.deadline)
+    stream = channel.open(NewswireV1.Broker.consume, options: options, handler: self)
+    stream?.send(request)
+    stream?.finishSending()
+  }
+
+  // MARK: Sources
+
+  func add(_ source: RemoteSource) { sources[source.place] = source }
+
+  func remove(_ source: RemoteSource) {
+    sources[source.place] = nil
+    guard sources.isEmpty else { return }
+    pause?.cancel()
+    pause = nil
+    let stream = stream.take()
+    stream?.cancel()
+  }
+
+  func isAwaited(_ source: RemoteSource) {}
+
+  func passedOn(_ answer: NewswireV1.ConsumeResponse) {
+    bytes -= answer.roughSize
+    guard let pause = pause.take() else { return }
+    pause.cancel()
+    if bytes < Self.bytesMax / 2 { stream?.resumeReceiving() } else { watchCaller() }
+  }
+
+  private func watchCaller() {
+    pause = context.loop.schedule(after: Self.patience) { [weak self] in self?.giveUp() }
+  }
+
+  /// Cancels the call, unless a partition could not go on where it is: its end will be elsewhere by then.
+  private func giveUp() {
+    guard !sources.values.contains(where: \.position.needsEnd) else { return }
+    for source in Array(sources.values) { source.close() }
+  }
+
+  // MARK: The other broker
+
+  func onHeaders(_ metadata: Metadata) {}
+  func onWritable() {}
+
+  func onMessage(_ answer: NewswireV1.ConsumeResponse) {
+    let place = TopicID(bytes: answer.topicID).map {
+      TopicPartition(topic: $0, partition: PartitionIndex(answer.partition))
+    }
+    guard let source = place.flatMap({ sources[$0] }) else {
+      // The partition is read elsewhere by now. Only a new call can leave it out.
+      if answer.error == nil { giveUp() }
+      return
+    }
+    bytes += answer.roughSize
+    source.take(answer)
+    guard let stream, pause == nil, bytes >= Self.bytesMax else { return }
+    stream.pauseReceiving()
+    watchCaller()
+  }
+
+  func onClosed(_ status: Status) {
+    stream = nil
+    let failure = status.code == .ok ? Refusal(.leaderNotAvailable, "the leader has ended the call") : Refusal(status)
+    for source in Array(sources.values) { source.close(failure) }
+  }
+}
+
+extension RemoteSource {
+  fileprivate var wanted: NewswireV1.ConsumePartition {
+    let start: NewswireV1.ConsumePartition.OneOfStart =
+      switch position {
+      case .offset(let offset): .offset(offset.rawValue)
+      case .timestamp(let time): .timestampMs(time.rawValue)
+      case .beginning: .beginning(true)
+      case .end: .end(true)
+      }
+    return NewswireV1.ConsumePartition(
+      topicID: place.topic.bytes, partition: place.partition.rawValue, start: start, leaderEpoch: leaderEpoch?.rawValue)
+  }
+}
+
+extension NewswireV1.ConsumeResponse {
+  /// The approximate size in memory.
+  fileprivate var roughSize: Int { batches.count + records.reduce(100) { $0 + $1.roughSize } }
+}

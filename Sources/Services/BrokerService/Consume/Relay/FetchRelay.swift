@@ -1,0 +1,142 @@
+internal import Bytes
+internal import Messages
+internal import Model
+internal import Node
+internal import Runtime
+internal import Transport
+
+/// `Fetch` calls to another broker, each for all of its partitions, and only when the caller has got to one of them.
+///
+/// The first call returns what is there. Later ones wait for more.
+final class FetchRelay: ReadRelay {
+  /// One call, with the sources in the order of its request.
+  private final class Round: ClientStreamHandler {
+    let sources: [RemoteSource]
+    var call: ClientStreamCall<NewswireV1.FetchRequest, NewswireV1.FetchResponse>?
+    var completion: ((Result<NewswireV1.FetchResponse, Refusal>) -> Void)?
+    private var response = NewswireV1.FetchResponse()
+
+    init(_ sources: [RemoteSource]) { self.sources = sources }
+
+    func onHeaders(_ metadata: Metadata) {}
+    func onWritable() {}
+    func onMessage(_ message: NewswireV1.FetchResponse) { response = message }
+    func onClosed(_ status: Status) { completion?(status.code == .ok ? .success(response) : .failure(Refusal(status))) }
+  }
+
+  /// With more partitions, a full response could exceed the size of a message.
+  private static let sourcesMax = 1000
+
+  private let channel: Channel
+  private let wishes: ReadWishes
+  private let context: CallContext
+  /// How many bytes still fit into the caller's response.
+  private let room: () -> Int
+  private var sources: [RemoteSource] = []
+  private var openCount = 0
+  private var round: Round?
+  private var isScheduled = false
+
+  init(_ channel: Channel, _ wishes: ReadWishes, _ context: CallContext, room: @escaping () -> Int) {
+    self.channel = channel
+    self.wishes = wishes
+    self.context = context
+    self.room = room
+  }
+
+  var takesMore: Bool { openCount < Self.sourcesMax }
+
+  func add(_ source: RemoteSource) {
+    sources.append(source)
+    openCount += 1
+  }
+
+  func remove(_ source: RemoteSource) {
+    openCount -= 1
+    guard openCount == 0 else { return }
+    sources = []
+    cancelRound()
+  }
+
+  func isAwaited(_ source: RemoteSource) { askSoon() }
+
+  func passedOn(_ answer: NewswireV1.ConsumeResponse) {}
+
+  /// Asks after this turn of the loop, in which the caller may get to more partitions, or have enough.
+  private func askSoon() {
+    guard !isScheduled else { return }
+    isScheduled = true
+    let relay = LoopBound(self, on: context.loop)
+    context.loop.execute { relay.value.ask() }
+  }
+
+  private func ask() {
+    isScheduled = false
+    sources.removeAll { !$0.isOpen }
+    let asked = Set((round?.sources ?? []).map(ObjectIdentifier.init))
+    guard sources.contains(where: { $0.isAwaited && !asked.contains(ObjectIdentifier($0)) }) else { return }
+    // A call that does not wait is about to return, and is followed by another if necessary.
+    guard round?.sources.allSatisfy({ $0.hasAnswered || !$0.isOpen }) ?? true else { return }
+    cancelRound()
+    let wanted = sources.filter { $0.isAwaited || !$0.hasAnswered }
+    let request = NewswireV1.FetchRequest(
+      partitions: wanted.map(\.wanted), form: wishes.form,
+      maxWait: wanted.allSatisfy(\.hasAnswered) ? GoogleProtobuf.Duration(FetchOperation.waitMax) : nil,
+      maxBytes: Int32(max(1, room())), rack: wishes.rack, checked: wishes.isChecked)
+    let round = Round(wanted)
+    self.round = round
+    round.completion = { [weak self] in self?.answered(wanted, $0) }
+    let options = CallRouting.options(context, until: context.deadline)
+    round.call = channel.open(NewswireV1.Broker.fetch, options: options, handler: round)
+    round.call?.send(request)
+    round.call?.finishSending()
+  }
+
+  private func cancelRound() {
+    guard let round = round.take() else { return }
+    round.completion = nil
+    round.call?.cancel()
+  }
+
+  private func answered(_ asked: [RemoteSource], _ result: Result<NewswireV1.FetchResponse, Refusal>) {
+    round = nil
+    do throws(Refusal) {
+      for (source, answer) in zip(asked, try result.get().split(into: asked.count)) where source.isOpen {
+        let isNews = !source.hasAnswered || answer.error != nil || answer.nextOffset != source.offset
+        if isNews { source.take(answer) }
+      }
+    } catch {
+      for source in asked { source.close(error) }
+    }
+    askSoon()
+  }
+}
+
+extension RemoteSource {
+  /// A `Fetch` always names offsets.
+  fileprivate var offset: Int64 { if case .offset(let offset) = position { offset.rawValue } else { -1 } }
+
+  fileprivate var wanted: NewswireV1.FetchPartition {
+    NewswireV1.FetchPartition(
+      topicID: place.topic.bytes, partition: place.partition.rawValue, offset: offset, maxBytes: Int32(bytesMax))
+  }
+}
+
+extension NewswireV1.FetchResponse {
+  /// The answers for the `count` partitions of the request, each with its share of the batches.
+  fileprivate func split(into count: Int) throws(Refusal) -> [NewswireV1.ConsumeResponse] {
+    let bytes = batches.slice ?? .empty
+    let sizes = partitions.map { Int($0.batchesBytes) }
+    guard sizes.count == count, sizes.allSatisfy({ $0 >= 0 }), sizes.reduce(0, +) == bytes.count else {
+      throw Refusal(.internal, "the leader's answer to a fetch does not match the request")
+    }
+    var end = 0
+    return zip(partitions, sizes).map { part, size in
+      end += size
+      return NewswireV1.ConsumeResponse(
+        highWatermark: part.highWatermark, logStartOffset: part.logStartOffset, lastStableOffset: part.lastStableOffset,
+        nextOffset: part.nextOffset, leaderEpoch: part.leaderEpoch, error: part.error, records: part.records,
+        batches: .bytes(bytes[end - size..<end]))
+    }
+  }
+}

@@ -1,0 +1,80 @@
+internal import Messages
+internal import Model
+
+/// One partition on another broker. Keeps the answers that its relay brings until the caller takes them.
+final class RemoteSource: ConsumeSource {
+  let place: TopicPartition
+  /// The leader epoch of the record before the first one to read, if the caller has named it.
+  let leaderEpoch: LeaderEpoch?
+  let relay: any ReadRelay
+  /// Where the answers so far end.
+  private(set) var position: ConsumeStart
+  /// The maximum size of the next answer.
+  private(set) var bytesMax: Int
+  private(set) var answers: [NewswireV1.ConsumeResponse] = []
+  private(set) var hasAnswered = false
+  /// True if the caller has asked for an answer that is not there yet.
+  private(set) var isAwaited = false
+  /// False once no more answers are taken from the relay.
+  private(set) var isOpen = true
+  private var failure: Refusal?
+  private let wake: () -> Void
+
+  init(
+    _ place: TopicPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, bytesMax: Int, relay: any ReadRelay,
+    wake: @escaping () -> Void
+  ) {
+    self.place = place
+    position = start
+    self.leaderEpoch = leaderEpoch
+    self.bytesMax = bytesMax
+    self.relay = relay
+    self.wake = wake
+    relay.add(self)
+  }
+
+  /// True if the relay has stopped without a failure, and all answers have been taken: the caller needs a new source.
+  var isSpent: Bool { !isOpen && failure == nil && answers.isEmpty }
+
+  func next(bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
+    if !answers.isEmpty {
+      let answer = answers.removeFirst()
+      relay.passedOn(answer)
+      return completion(.answer(answer))
+    }
+    if let failure { return completion(.failed(failure)) }
+    self.bytesMax = bytesMax
+    isAwaited = true
+    relay.isAwaited(self)
+    completion(.waiting)
+  }
+
+  func cancel() {
+    isAwaited = false
+    close()
+    while let answer = answers.popLast() { relay.passedOn(answer) }
+  }
+
+  /// Takes an answer from the relay. After the last one, it leaves the relay.
+  func take(_ answer: NewswireV1.ConsumeResponse) {
+    answers.append(answer)
+    hasAnswered = true
+    position = .offset(Offset(answer.nextOffset))
+    if answer.end || answer.error != nil { close() } else { wakeUp() }
+  }
+
+  /// Leaves the relay. The caller still gets the answers that have arrived, and then the failure.
+  func close(_ failure: Refusal? = nil) {
+    guard isOpen else { return }
+    isOpen = false
+    self.failure = failure
+    relay.remove(self)
+    wakeUp()
+  }
+
+  private func wakeUp() {
+    guard isAwaited else { return }
+    isAwaited = false
+    wake()
+  }
+}

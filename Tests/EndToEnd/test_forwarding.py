@@ -1,0 +1,145 @@
+"""A client that knows one broker gets the same answers as from the leaders, although its calls are merged and split."""
+
+import itertools
+import os
+import signal
+import time
+
+import pytest
+
+from Harness import kafka
+from Harness.cluster import Cluster, until
+from Harness.stubs import broker, types
+from test_failover import active
+from test_moving import command
+
+PARTITIONS = range(6)
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    with Cluster(tmp_path_factory.mktemp("forwarding"), "--brokers", "3", environment={"NEWSWIRE_LOOPS": "2"}) as running:
+        until("three brokers", lambda: len(active(running)) == 3)
+        yield running
+
+
+@pytest.fixture
+def topic(cluster, name):
+    """Each broker leads two of its partitions."""
+    cluster.create_topic(name, len(PARTITIONS), 3)
+    return name
+
+
+def write(cluster, topic, partition, *values):
+    request = broker.ProduceRequest(topic=topic, partition=partition, records=[types.Record(value=v) for v in values])
+    cluster.broker().Produce(request, timeout=30)
+
+
+def fetching(topic, offsets, **fields):
+    partitions = [broker.FetchPartition(topic=topic, partition=number, offset=offset) for number, offset in offsets]
+    return broker.FetchRequest(partitions=partitions, **fields)
+
+
+def consume(cluster, topic, **fields):
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic)], **fields)
+    return cluster.broker().Consume(request, timeout=60)
+
+
+@pytest.mark.parametrize("codec", ["producer", "zstd"])
+def test_merged_writes_get_their_own_answers_and_a_bad_one_fails_alone(cluster, name, codec):
+    cluster.create_topic(name, on=[2], **{"compression.type": codec})
+    now = int(time.time() * 1000)
+    from_the_future = {100, 101, 777}
+
+    def request(number):
+        record = types.Record(value=b"%d" % number, timestamp_ms=2 * now if number in from_the_future else now - number)
+        return broker.ProduceRequest(topic=name, correlation_id=number, records=[record] * (1 + number % 3))
+
+    answers = list(cluster.broker(1).ProduceStream(map(request, range(1000)), timeout=60))
+    refused = {answer.correlation_id: answer.error.reason for answer in answers if answer.error.reason}
+    assert len(answers) == 1000 and refused == dict.fromkeys(from_the_future, "INVALID_REQUEST")
+    told = [
+        (part.base_offset + index, part.timestamp_ms, answer.correlation_id)
+        for answer in answers for part in answer.partitions for index in range(part.record_count)
+    ]  # fmt: skip
+    log = [record for answer in consume(cluster, name, until_end=True) for record in answer.records]
+    assert told == [(record.offset, record.timestamp_ms, int(record.value)) for record in log]
+
+
+def test_the_first_partition_of_a_fetch_is_served_first_wherever_it_is(cluster, topic):
+    for partition in PARTITIONS:
+        write(cluster, topic, partition, bytes(1000))
+    for first in PARTITIONS:
+        request = fetching(topic, [((first + n) % len(PARTITIONS), 0) for n in PARTITIONS], max_bytes=1500)
+        # On a busy machine, the others may lose patience with it.
+        until("its turn", lambda: [len(p.records) for p in cluster.broker().Fetch(request).partitions] == [1] + [0] * 5, 3)
+
+
+def test_each_partition_of_a_fetch_gets_its_own_batches_or_error(cluster, topic):
+    for partition in PARTITIONS:
+        write(cluster, topic, partition, b"x" * partition)
+    request = fetching(topic, itertools.product(PARTITIONS, (0, 1, 2)), form=types.RECORDS_FORM_BATCHES)
+    answer = cluster.broker().Fetch(request, timeout=30)
+    outcomes = [(part.batches_bytes > 0, part.high_watermark, part.error.reason) for part in answer.partitions]
+    assert outcomes == [(True, 1, ""), (False, 1, ""), (False, 1, "OFFSET_OUT_OF_RANGE")] * len(PARTITIONS)
+    ends = [0, *itertools.accumulate(part.batches_bytes for part in answer.partitions[::3])]
+    for partition, (start, end) in enumerate(itertools.pairwise(ends)):
+        assert [r.value for r in kafka.decode(answer.batches[start:end])] == [b"x" * partition]
+
+
+def test_a_fetch_waits_for_min_bytes_from_all_brokers(cluster, topic):
+    request = fetching(topic, [(n, 0) for n in PARTITIONS], min_bytes=12_000, max_wait={"seconds": 60})
+    call = cluster.broker().Fetch.future(request, timeout=30)
+    for partition in [*PARTITIONS] * 2:
+        assert not call.done()
+        write(cluster, topic, partition, bytes(1000))
+    assert [[record.offset for record in part.records] for part in call.result().partitions] == [[0, 1]] * len(PARTITIONS)
+
+
+def test_offsets_are_listed_in_the_order_of_the_request(cluster, topic):
+    for partition in PARTITIONS:
+        write(cluster, topic, partition, *[b""] * (partition + 1))
+    items = [dict(topic=topic, partition=n, **{at: True}) for n in (*PARTITIONS, 9) for at in ("latest", "earliest")]
+    listed = cluster.broker().ListOffsets(broker.ListOffsetsRequest(partitions=items), timeout=30).partitions
+    expected = [offset for n in PARTITIONS for offset in (n + 1, 0)] + ["PARTITION_OUT_OF_RANGE"] * 2
+    assert [part.error.reason or part.offset for part in listed] == expected
+
+
+def test_readers_miss_nothing_while_single_partitions_move(cluster, topic):
+    stream = consume(cluster, topic)
+    records = ((answer.partition, record.offset) for answer in stream for record in answer.records)
+    for offset, replicas in enumerate(itertools.permutations("123")):
+        request = fetching(topic, [(n, offset) for n in PARTITIONS], min_bytes=6000, max_wait={"seconds": 60})
+        fetch = cluster.broker().Fetch.future(request, timeout=30)
+        command(cluster, "partitions", "reassign", f"{topic}:{offset % 2}={','.join(replicas)}")
+        command(cluster, "partitions", "elect", topic)
+        for partition in PARTITIONS:
+            write(cluster, topic, partition, bytes(1000))
+        expected = [(n, offset) for n in PARTITIONS]
+        assert sorted(itertools.islice(records, len(PARTITIONS))) == expected
+        assert [(part.partition, r.offset) for part in fetch.result().partitions for r in part.records] == expected
+    stream.cancel()
+
+
+def test_a_reader_that_pauses_for_long_goes_on_where_it_was(cluster, topic):
+    for partition in [*PARTITIONS] * 10:
+        write(cluster, topic, partition, *[bytes(10_000)] * 90)
+    stream = consume(cluster, topic, until_end=True)
+    time.sleep(7)
+    offsets = [[] for _ in PARTITIONS]
+    for answer in stream:
+        offsets[answer.partition] += [record.offset for record in answer.records]
+    assert offsets == [list(range(900))] * len(PARTITIONS)
+
+
+def test_a_leader_that_hangs_does_not_keep_a_fetch_from_the_others(cluster, name):
+    topics = {f"{name}-{leader}": leader for leader in (3, 2, 1)}
+    for topic, leader in topics.items():
+        cluster.create_topic(topic, on=[leader])
+        write(cluster, topic, 0, b"there")
+    os.kill(cluster.pid("broker-3"), signal.SIGSTOP)
+    try:
+        answer = cluster.broker().Fetch(broker.FetchRequest(partitions=[dict(topic=topic) for topic in topics]), timeout=30)
+    finally:
+        os.kill(cluster.pid("broker-3"), signal.SIGCONT)
+    assert [part.error.reason or len(part.records) for part in answer.partitions] == ["LEADER_NOT_AVAILABLE", 1, 1]
