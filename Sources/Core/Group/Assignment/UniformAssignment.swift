@@ -16,6 +16,8 @@ struct UniformAssignment {
   /// Each member's partitions by topic: `has[member][topic]`.
   private var has: [[[Int]]]
   private var load: [Int]
+  /// By giving member: the partitions that a move can take, the cheapest last. Valid until the member gets another one.
+  private var offers: [Int: [Move: [Int]]] = [:]
 
   init(_ problem: AssignmentProblem) {
     self.problem = problem
@@ -82,7 +84,7 @@ struct UniformAssignment {
   }
 
   /// A move of one partition of `topic` between two members.
-  private struct Move {
+  private struct Move: Hashable {
     let topic: Int
     let from: Int
     let to: Int
@@ -128,14 +130,23 @@ struct UniformAssignment {
     return moves
   }
 
-  /// Moves the partition with the lowest cost: ideally back to its previous owner, or one that has moved already.
-  private mutating func move(_ step: Move) {
+  /// The partitions that can make a move, the cheapest last: ideally one goes back to its previous owner, or has moved
+  /// already.
+  private func offer(for step: Move) -> [Int] {
     func cost(_ index: Int) -> Int {
       let place = TopicPartition(topic: problem.topics[step.topic].id, partition: PartitionIndex(Int32(index)))
       if problem.subscribers[step.to].previous.contains(place) { return 0 }
       return (isKept[step.topic][index] ? 2 : 0) + (isInRack(step.to, step.topic, index) ? 1 : 2)
     }
-    guard let index = has[step.from][step.topic].min(by: { (cost($0), $1) < (cost($1), $0) }) else { return }
+    return has[step.from][step.topic].map { (-cost($0), $0) }.sorted(by: <).map(\.1)
+  }
+
+  private mutating func move(_ step: Move) {
+    var offer = offers[step.from]?.removeValue(forKey: step) ?? self.offer(for: step)
+    while let gone = offer.last, owner[step.topic][gone] != step.from { offer.removeLast() }
+    guard let index = offer.popLast() else { return }
+    offers[step.from, default: [:]][step] = offer
+    offers[step.to] = nil
     has[step.from][step.topic].removeAll { $0 == index }
     load[step.from] -= 1
     isKept[step.topic][index] = false
