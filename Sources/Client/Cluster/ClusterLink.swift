@@ -120,9 +120,7 @@ final class ClusterLink {
   /// The stream for small writes to a broker, which `channel` leads to directly; nil if it is full or has failed.
   func produceStream(to broker: Int32, on channel: Channel) -> SharedProduceStream? {
     if let known = produceStreams[broker], known.isCurrent { return known.hasRoom ? known : nil }
-    var options = CallOptions()
-    options.metadata.add(CallMetadata.forward, "never")
-    let stream = SharedProduceStream(on: channel, options: options)
+    let stream = SharedProduceStream(on: channel, options: CallOptions(metadata: CallMetadata.direct))
     produceStreams[broker] = stream
     return stream
   }

@@ -219,8 +219,7 @@ final class ConsumeSession {
 
   private func open(_ id: FetchPlan.StreamID, _ leader: Int32, _ starts: [FetchPlan.Start]) {
     let route = link.route(to: leader)
-    var call = CallOptions()
-    if route.isDirect { call.metadata.add(CallMetadata.forward, "never") }
+    let call = CallOptions(metadata: route.isDirect ? CallMetadata.direct : Metadata())
     let stream = ConsumeStream(session: self, id: id, leader: leader, route: route, starts: starts)
     streams[id] = stream
     let request = NewswireV1.ConsumeRequest(
@@ -275,9 +274,7 @@ final class ConsumeSession {
   /// Records the position of a reader that starts at the end as processed, so that the next reader continues there and
   /// misses nothing.
   private func noteStart(of partition: TopicPartition, _ answer: NewswireV1.ConsumeResponse, on stream: ConsumeStream) {
-    guard let token = progress[partition], token.processed == nil,
-      stream.starts.contains(.init(partition: partition, position: .end))
-    else { return }
+    guard let token = progress[partition], token.processed == nil, stream.fromEnd.contains(partition) else { return }
     let first = answer.batches.slice.flatMap { slice in
       slice.isEmpty ? nil : slice.withUnsafeBytes { $0.bigEndian(Int64.self, at: 0) }
     }
@@ -323,6 +320,8 @@ final class ConsumeStream: ClientStreamHandler {
   fileprivate var positions: [TopicPartition: Int64] = [:]
   /// The timestamp to start from, for partitions without a known offset.
   fileprivate var timestamps: [TopicPartition: Int64] = [:]
+  /// The partitions that start at their end.
+  fileprivate var fromEnd: Set<TopicPartition> = []
   fileprivate var call: Call?
   private weak var session: ConsumeSession?
 
@@ -338,7 +337,8 @@ final class ConsumeStream: ClientStreamHandler {
       switch start.position {
       case .offset(let offset): positions[start.partition] = offset
       case .timestamp(let time): timestamps[start.partition] = time
-      case .beginning, .end: break
+      case .end: fromEnd.insert(start.partition)
+      case .beginning: break
       }
     }
   }

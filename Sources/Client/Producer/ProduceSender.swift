@@ -69,9 +69,7 @@ final class ProduceSender {
     self.shared = shared
     self.options = options
     passedCall = CallOptions(timeout: options.requestTimeout + Self.answerPatience)
-    var directCall = passedCall
-    directCall.metadata.add(CallMetadata.forward, "never")
-    self.directCall = directCall
+    directCall = CallOptions(timeout: passedCall.timeout, metadata: CallMetadata.direct)
     let level = options.compressionLevel
     compressor = { (codec, bytes) throws(RecordBatchError) in
       do throws(CompressionError) {

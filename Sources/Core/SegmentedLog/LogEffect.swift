@@ -27,8 +27,8 @@ public enum LogEffect: Hashable, Sendable {
   case write(at: LogPosition, sizeInBytes: Int, end: LogPosition)
   /// Write `bytes` to an index file.
   case writeIndex(LogFile, position: Int, bytes: [UInt8])
-  /// Sync all earlier writes to the segment's batches. With `indexes`, sync also its indexes, before performing any later
-  /// effect. Completes as `synced`.
+  /// Sync all earlier writes to the segment's batches. Only writes may overtake it; with `indexes`, which syncs
+  /// those too, nothing may. Completes as `synced`.
   case sync(through: LogPosition, indexes: Bool)
   /// Create the segment's three files, empty. A manifest that names them follows before anything is written to them.
   case createSegment(SegmentID)

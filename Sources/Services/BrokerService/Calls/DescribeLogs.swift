@@ -16,16 +16,14 @@ extension BrokerCalls {
     let wanted = try wantedPartitions(request.topics)
     let summed = try request.checksum.map { try SumOfRecords($0, wanted) }
     let includesSegments = request.includeSegments
-    let isWanted = { @Sendable (place: TopicPartition) in
-      wanted?[place.topic]?.contains(place.partition) ?? (wanted == nil)
-    }
-    let places = wanted?.flatMap { topic, indexes in indexes.map { TopicPartition(topic: topic, partition: $0) } }
     let lists = await lanes.onAll { lane, completion in
       completion(
-        (places ?? Array(lane.places)).compactMap(lane.replica(of:)).map {
+        (wanted.map(Array.init) ?? Array(lane.places)).compactMap(lane.replica(of:)).map {
           $0.description(includesSegments: includesSegments, scrub: lane.scrubber.run(of: $0.place))
         }
-          + lane.failedReplicas.filter { isWanted($0.place) }.map { lane.description($0.place, $0.failure) })
+          + lane.failedReplicas.filter { wanted?.contains($0.place) ?? true }.map {
+            lane.description($0.place, $0.failure)
+          })
     }
     var logs = lists.joined().sorted { ($0.topic, $0.partition) < ($1.topic, $1.partition) }
     if let summed, !logs.isEmpty, logs[0].error == nil { logs[0].checksum = await summed.perform(on: lanes) }
@@ -39,15 +37,15 @@ extension BrokerCalls {
 
   private func wantedPartitions(
     _ topics: [API.TopicPartitions]
-  ) throws(Refusal) -> [TopicID: Set<PartitionIndex>]? {
+  ) throws(Refusal) -> Set<TopicPartition>? {
     guard !topics.isEmpty else { return nil }
     let image = view.image
-    var wanted: [TopicID: Set<PartitionIndex>] = [:]
+    var wanted: Set<TopicPartition> = []
     for item in topics {
       let topic = try image.topic(called: item.topic, id: item.topicID)
       for partition in item.partitions { _ = try topic.state(of: partition) }
       let all = item.partitions.isEmpty ? topic.partitions.indices.map { Int32($0) } : item.partitions
-      wanted[topic.id, default: []].formUnion(all.map { PartitionIndex($0) })
+      wanted.formUnion(all.map(topic.place))
     }
     return wanted
   }

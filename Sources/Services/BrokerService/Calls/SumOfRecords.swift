@@ -20,10 +20,8 @@ struct SumOfRecords: Sendable {
   private let bytesMax: Int
 
   /// Validates a caller's request, which must name exactly one partition.
-  init(_ asked: NewswireV1.ChecksumRange, _ wanted: [TopicID: Set<PartitionIndex>]?) throws(Refusal) {
-    guard let wanted, wanted.count == 1, let (topic, partitions) = wanted.first, partitions.count == 1,
-      let partition = partitions.first
-    else {
+  init(_ asked: NewswireV1.ChecksumRange, _ wanted: Set<TopicPartition>?) throws(Refusal) {
+    guard let wanted, wanted.count == 1, let place = wanted.first else {
       throw Refusal(.invalidRequest, "a checksum covers one partition: name it in topics", field: "topics")
     }
     guard 0 <= asked.startOffset, asked.startOffset <= asked.endOffset else {
@@ -35,7 +33,7 @@ struct SumOfRecords: Sendable {
         .invalidRequest, "checksum.bytes_max is \(asked.bytesMax); 0 to \(Self.bytesMax) are allowed",
         field: "checksum.bytes_max")
     }
-    place = TopicPartition(topic: topic, partition: partition)
+    self.place = place
     range = Offset(asked.startOffset)..<Offset(asked.endOffset)
     bytesMax = Int(asked.bytesMax == 0 ? Self.bytesMax : asked.bytesMax)
   }
