@@ -4,10 +4,12 @@ import itertools
 import os
 import signal
 import time
+from concurrent import futures
 
+import grpc
 import pytest
 
-from Harness import kafka
+from Harness import kafka, stubs
 from Harness.cluster import Cluster, until
 from Harness.stubs import broker, types
 from test_failover import active
@@ -130,6 +132,45 @@ def test_a_reader_that_pauses_for_long_goes_on_where_it_was(cluster, topic):
     for answer in stream:
         offsets[answer.partition] += [record.offset for record in answer.records]
     assert offsets == [list(range(900))] * len(PARTITIONS)
+
+
+def test_slow_readers_of_batches_neither_fail_nor_keep_others_from_writing(cluster, name):
+    cluster.create_topic(name, on=[2])
+    for _ in range(8):
+        write(cluster, name, 0, bytes(1_000_000))
+    # Without probing, the client's windows stay small, and what it does not read waits at the broker.
+    options = [("grpc.http2.bdp_probe", 0)]
+    with grpc.secure_channel(f"localhost:{cluster.port('broker')}", cluster.credentials(), options) as channel:
+        request = broker.ConsumeRequest(partitions=[dict(topic=name)], until_end=True, form=types.RECORDS_FORM_BATCHES)
+        streams = []
+        for _ in range(130):
+            streams.append(stubs.broker_grpc.BrokerStub(channel).Consume(request, timeout=120))
+            time.sleep(0.02)
+        write(cluster, name, 0, bytes(1_000_000))
+        with futures.ThreadPoolExecutor(len(streams)) as pool:
+            offsets = pool.map(lambda stream: [answer.next_offset for answer in stream][:8], streams)
+            assert list(offsets) == [list(range(1, 9))] * len(streams)
+
+
+def test_a_deadline_ends_the_call_and_not_its_partitions(cluster, name):
+    cluster.create_topic(name, 2, on=[2])
+    for _ in range(40):
+        stream = cluster.broker().Consume(broker.ConsumeRequest(partitions=[dict(topic=name)]), timeout=0.05)
+        with pytest.raises(grpc.RpcError, match="DEADLINE_EXCEEDED"):
+            assert not any(answer.error.reason for answer in stream)
+
+
+def test_cancelling_streams_that_were_read_is_no_abuse(cluster, name):
+    cluster.create_topic(name, on=[1])
+    bystander = consume(cluster, name)
+    next(bystander)
+    for _ in range(2000):
+        stream = consume(cluster, name)
+        next(stream)
+        stream.cancel()
+    write(cluster, name, 0, b"still there")
+    assert next(bystander).records
+    bystander.cancel()
 
 
 def test_a_leader_that_hangs_does_not_keep_a_fetch_from_the_others(cluster, name):

@@ -377,8 +377,8 @@ extension HTTP2Session {
     case NGHTTP2_HEADERS.rawValue:
       if let stream { headersReceived(frame, stream, isEnd) }
     case NGHTTP2_RST_STREAM.rawValue:
-      // Resetting a stream after its full response saves work, or comes too late to matter, so it does not count.
-      if let stream, !stream.isAnswerSent { count(.reset, "resets of streams") }
+      // A peer that has waited for a response gains nothing over ordinary calls. It is how a live stream is ended.
+      if let stream, !stream.isAnswerSent, !stream.hasSentData { count(.reset, "resets of streams") }
     case NGHTTP2_PING.rawValue: pingReceived(frame)
     case NGHTTP2_SETTINGS.rawValue:
       if header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 {

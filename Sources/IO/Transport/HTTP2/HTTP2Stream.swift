@@ -48,6 +48,8 @@ final class HTTP2Stream {
   var isRequestSent = false
   private var isDeferred = false
   private var wasFull = false
+  /// True once a part of a message has been sent.
+  private(set) var hasSentData = false
   /// Server: true once the last frame of the response has been sent.
   private(set) var isAnswerSent = false
 
@@ -174,6 +176,7 @@ final class HTTP2Stream {
   /// Moves the data announced by `nextData` to the output. Returns false if it could not be read.
   func moveData(_ count: Int, to target: UnsafeMutableRawPointer) -> Bool {
     guard outbound.count >= count, outbound.move(count, to: target) else { return false }
+    hasSentData = true
     if wasFull, isWritable {
       wasFull = false
       session?.becameWritable(self)
@@ -215,6 +218,7 @@ final class HTTP2Stream {
     assembler.reset()
     isDiscarding = false
     discarded = 0
+    hasSentData = false
     isAnswerSent = false
     isDelivering = false
     endHasCome = false

@@ -47,6 +47,9 @@ public struct CallContext: Sendable {
   /// False while responses take up too much of the process's memory, perhaps because callers do not read them. New ones
   /// should be small.
   public var hasRoomForLarge: Bool { MemoryBudget.queued.hasRoom(for: 0) }
+  /// False while received messages take up half of their memory. The rest is for requests, not for what only passes
+  /// through to a caller.
+  public var hasRoomToPassOn: Bool { MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
   /// Adds to the memory that counts as used by responses being made, or subtracts if negative.
   public func reserve(_ bytes: Int) { MemoryBudget.queued.add(bytes) }
 

@@ -197,14 +197,17 @@ final class ServerCall {
   /// Ends the call without its handler, and notifies the handler.
   func abort(_ status: Status, _ end: CallEnd) {
     guard !isAnswered else { return }
-    if end == .deadlineExceeded, stream.queuedBytes > 0 {
-      // The caller has stopped reading, so a status behind the queued data would never arrive.
-      isAnswered = true
-      stream.reset(.cancel)
-    } else {
-      fail(status)
-    }
+    if end == .deadlineExceeded, stream.queuedBytes > 0 { resetUnlessRead() }
+    fail(status)
     conclude(end)
+  }
+
+  /// A status behind queued data never arrives if the caller has stopped reading. Others get a moment first: gRPC for Go
+  /// reports a reset within a message as INTERNAL.
+  private func resetUnlessRead() {
+    _ = connection.facts.loop.schedule(after: .milliseconds(500)) { [weak stream, generation = stream.generation] in
+      if stream?.generation == generation { stream?.reset(.cancel) }
+    }
   }
 
   /// Sends a plain HTTP response to a client that does not use gRPC, such as a browser.

@@ -20,6 +20,8 @@ protocol CursorOwner: AnyObject {
 /// Reads one partition, keeps its position, and follows the leader. Belongs to the call's loop.
 final class ConsumeCursor {
   private static let retryAfter = Duration.milliseconds(50)
+  /// How long to wait after another broker's answer has found no room here.
+  private static let memoryPause = Duration.milliseconds(500)
   /// How long to wait for a partition without a leader.
   private static let holdMax = Duration.seconds(30)
 
@@ -37,6 +39,7 @@ final class ConsumeCursor {
   private var source: (any ConsumeSource)?
   /// Since when there has been no replica to read from.
   private var lostSince: Instant?
+  private var hasAnswered = false
   private var isClosed = false
   /// Watches which replica should be read.
   private var watch: Int?
@@ -189,7 +192,9 @@ final class ConsumeCursor {
       if let error = answer.error { return failed(Refusal(detail: error), isReading: true) }
       lostSince = nil
       start = .offset(Offset(answer.nextOffset))
-      leaderEpoch = nil
+      hasAnswered = true
+      // With it, the next replica can tell if an unclean election has lost what was read.
+      leaderEpoch = answer.nextOffset <= answer.highWatermark ? LeaderEpoch(answer.leaderEpoch) : nil
       owner?.took(.answer(ended(answer)), self)
     case .waiting:
       isWaiting = source != nil
@@ -215,23 +220,24 @@ final class ConsumeCursor {
 
   /// Waits for another leader if that can help, otherwise reports the failure.
   private func failed(_ refusal: Refusal, isReading: Bool = false) {
+    let lacksMemory = refusal.reason == .resourceExhausted && source is RemoteSource
     leaveSource()
     // Unless the metadata caused the switch, read from the leader now: it knows more than a nearby replica.
-    if !isStale { wishes.rack = "" }
+    if !isStale, !lacksMemory { wishes.rack = "" }
     isStale = false
     let since = lostSince ?? context.loop.now
     lostSince = since
     let canPass =
       (refusal.reason.passesWithAnotherLeader || isMendedElsewhere(refusal)) && calls.routing.mayForward(context)
-      || isBeginningGone(refusal)
-    let patience = refusal.reason == .unknownLeaderEpoch ? CallRouting.metadataLagMax : Self.holdMax
+      || isBeginningGone(refusal) || lacksMemory
+    let patience = refusal.reason == .unknownLeaderEpoch && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
     guard canPass, context.loop.now - since < patience else {
       if isReading { owner?.took(.failed(refusal), self) } else { owner?.fail(self, refusal) }
       return
     }
     isWaiting = false
     if isReading { owner?.took(.waiting, self) }
-    _ = context.loop.schedule(after: Self.retryAfter) { [weak self] in self?.open() }
+    _ = context.loop.schedule(after: lacksMemory ? Self.memoryPause : Self.retryAfter) { [weak self] in self?.open() }
   }
 
   /// True if the first records were deleted before they could be read, so that the log now begins elsewhere. The caller

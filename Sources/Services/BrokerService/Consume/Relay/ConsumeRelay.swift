@@ -12,6 +12,8 @@ internal import Transport
 final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   /// With this many bytes waiting for the caller, the other broker is paused. Also the size of one answer.
   private static let bytesMax = 256 << 10
+  /// Answers up to this size are passed on even while memory is short.
+  private static let smallBytesMax = 64 << 10
   /// How long the caller may take nothing while the other broker is paused.
   private static let patience = Duration.seconds(5)
 
@@ -40,7 +42,8 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
       partitions: sources.values.sorted { $0.place < $1.place }.map(\.wanted), form: wishes.form,
       untilEnd: wishes.untilEnd, maxBytes: Int32(min(wishes.bytesMax, Self.bytesMax)), rack: wishes.rack,
       checked: wishes.isChecked)
-    let options = CallRouting.options(context, until: context.deadline)
+    // Without the caller's deadline, which would end single partitions here just before it ends the call.
+    let options = CallRouting.options(context, until: nil)
     stream = channel.open(NewswireV1.Broker.consume, options: options, handler: self)
     stream?.send(request)
     stream?.finishSending()
@@ -73,9 +76,11 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   }
 
   /// Cancels the call, unless a partition could not go on where it is: its end will be elsewhere by then.
-  private func giveUp() {
-    guard !sources.values.contains(where: \.position.needsEnd) else { return }
-    for source in Array(sources.values) { source.close() }
+  @discardableResult
+  private func giveUp(_ failure: Refusal? = nil) -> Bool {
+    guard !sources.values.contains(where: \.position.needsEnd) else { return false }
+    for source in Array(sources.values) { source.close(failure) }
+    return true
   }
 
   // MARK: The other broker
@@ -91,6 +96,10 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
       // The partition is read elsewhere by now. Only a new call can leave it out.
       if answer.error == nil { giveUp() }
       return
+    }
+    if answer.batches.count > Self.smallBytesMax, !context.hasRoomToPassOn {
+      let words = "too many records from other brokers wait here for slow readers: read from the leader"
+      if giveUp(Refusal(.resourceExhausted, words)) { return }
     }
     bytes += answer.roughSize
     source.take(answer)

@@ -86,7 +86,7 @@ final class FetchRelay: ReadRelay {
     let round = Round(wanted)
     self.round = round
     round.completion = { [weak self] in self?.answered(wanted, $0) }
-    let options = CallRouting.options(context, until: context.deadline)
+    let options = CallRouting.options(context, until: nil)
     round.call = channel.open(NewswireV1.Broker.fetch, options: options, handler: round)
     round.call?.send(request)
     round.call?.finishSending()
