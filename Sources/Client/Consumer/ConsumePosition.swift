@@ -11,6 +11,8 @@ public enum StartPosition: Hashable, Sendable {
 }
 
 /// What to do when there is no stored offset, or when the offset is outside the log.
+///
+/// If an unclean election has replaced records that were read, all but `fail` continue at the first new one.
 public enum ResetPolicy: Hashable, Sendable {
   /// Continue at the first record still in the log.
   case earliest

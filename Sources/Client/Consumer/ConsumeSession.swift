@@ -226,7 +226,7 @@ final class ConsumeSession {
       partitions: starts.map { start in
         NewswireV1.ConsumePartition(
           topic: start.partition.topic, topicID: link.cache.topics[start.partition.topic]?.id.bytes ?? [],
-          partition: start.partition.partition, start: start.position.message)
+          partition: start.partition.partition, start: start.position.message, leaderEpoch: start.leaderEpoch)
       },
       form: .batches, untilEnd: untilEnd, maxBytes: Int32(clamping: options.answerBytes), rack: rack,
       checked: starts.contains { wrong[$0.partition] != nil })
@@ -255,7 +255,9 @@ final class ConsumeSession {
     {
       return isWrong(partition, on: stream, finding)
     }
-    let isWanted = plan.received(partition, on: stream.id, nextOffset: answer.nextOffset, isEnd: answer.end)
+    let epoch = answer.nextOffset <= answer.highWatermark ? answer.leaderEpoch : nil
+    let isWanted = plan.received(
+      partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: epoch, isEnd: answer.end)
     guard isWanted else { return }
     if known == nil { noteStart(of: partition, answer, on: stream) }
     stream.positions[partition] = answer.nextOffset

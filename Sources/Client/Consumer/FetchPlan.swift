@@ -13,6 +13,8 @@ struct FetchPlan {
   struct Start: Hashable {
     var partition: TopicPartition
     var position: StartPosition
+    /// The leader epoch in which the records before `position` were read. With it, a broker can tell if they are lost.
+    var leaderEpoch: Int32?
   }
 
   /// An action for the consumer.
@@ -37,6 +39,7 @@ struct FetchPlan {
 
   private struct Entry {
     var position: StartPosition
+    var leaderEpoch: Int32?
     var reading = Reading.waits(until: nil)
     var failures = 0
     /// When nodes started to report that the topic does not exist; nil if the last one knew it.
@@ -100,10 +103,11 @@ struct FetchPlan {
 
   /// Records have arrived. Returns false if they are no longer wanted.
   mutating func received(
-    _ partition: TopicPartition, on id: StreamID, nextOffset: Int64, isEnd: Bool
+    _ partition: TopicPartition, on id: StreamID, nextOffset: Int64, leaderEpoch: Int32? = nil, isEnd: Bool
   ) -> Bool {
     guard entries[partition]?.reading == .read(id) else { return false }
     entries[partition]!.position = .offset(nextOffset)
+    entries[partition]!.leaderEpoch = leaderEpoch
     entries[partition]!.failures = 0
     entries[partition]!.unknownSince = nil
     if isEnd {
@@ -240,7 +244,9 @@ struct FetchPlan {
     streams[nextStream] = Stream(leader: leader, partitions: Set(all))
     for partition in all { entries[partition]!.reading = .read(nextStream) }
     effects.append(
-      .open(nextStream, leader: leader, all.map { Start(partition: $0, position: entries[$0]!.position) }))
+      .open(
+        nextStream, leader: leader,
+        all.map { Start(partition: $0, position: entries[$0]!.position, leaderEpoch: entries[$0]!.leaderEpoch) }))
     return effects
   }
 
@@ -251,13 +257,26 @@ struct FetchPlan {
     pendingEffects.append(.cancel(id))
   }
 
+  /// An unclean election has lost records that were read, from `end` on. Others have their offsets now.
+  private mutating func diverged(_ partition: TopicPartition, at end: Int64) {
+    entries[partition] = Entry(position: .offset(end))
+    guard resetPolicy == .fail else { return }
+    entries[partition]!.reading = .ended
+    let words =
+      "partition \(partition) has lost records that were read, and has others from offset \(end) on: read from there"
+    pendingEffects.append(
+      .failed(partition, NewswireError(.offsetOutOfRange, words, metadata: ["end_offset": "\(end)"])))
+  }
+
   private mutating func fail(
     _ partition: TopicPartition, _ error: NewswireError, _ now: Instant,
     using generator: inout some RandomNumberGenerator
   ) {
     entries[partition]!.failures += 1
     let delay = pause.delay(attempt: entries[partition]!.failures, using: &generator)
-    if error.reason == .offsetOutOfRange, resetPolicy != .fail {
+    if error.reason == .fencedLeaderEpoch, let end = error.metadata["end_offset"].flatMap({ Int64($0) }) {
+      diverged(partition, at: end)
+    } else if error.reason == .offsetOutOfRange, resetPolicy != .fail {
       // A reader that fell behind deleted records continues at the first one left. One beyond the end has missed
       // nothing.
       let isLate = entries[partition]!.position.isBefore(error.metadata["log_start_offset"].flatMap { Int64($0) })

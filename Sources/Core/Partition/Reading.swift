@@ -87,11 +87,13 @@ extension Partition {
   public func divergence(
     of epoch: LeaderEpoch?, before offset: Offset, in epochs: LeaderEpochHistory
   ) -> Refusal? {
-    guard let epoch, let present = leaderEpoch else { return nil }
-    guard epoch <= present else { return epochMismatch(epoch) }
+    guard let epoch, let present = visible?.epoch else { return nil }
+    // A follower may have yet to truncate its log, so it leaves the verdict to the leader.
+    guard epoch <= present else { return notLeader() ?? epochMismatch(epoch) }
     guard let (_, end) = epochs.end(of: epoch, logEndOffset: log.logEndOffset), end < offset else { return nil }
-    return Refusal(
-      .fencedLeaderEpoch, "epoch \(epoch) of \(name) ended at offset \(end), before offset \(offset)",
-      metadata: ["end_offset": "\(end)", "leader_epoch": "\(present)"])
+    return notLeader()
+      ?? Refusal(
+        .fencedLeaderEpoch, "epoch \(epoch) of \(name) ended at offset \(end), before offset \(offset)",
+        metadata: ["end_offset": "\(end)", "leader_epoch": "\(present)"])
   }
 }

@@ -25,6 +25,24 @@ struct FetchPlanTests {
     return plan
   }
 
+  @Test("records that an unclean election has replaced are not skipped", arguments: [ResetPolicy.latest, .fail])
+  mutating func diverged(policy: ResetPolicy) {
+    var plan = FetchPlan(resetPolicy: policy)
+    plan.assign([start(a)])
+    _ = plan.plan(now: .ms(0)) { _ in 1 }
+    _ = plan.received(a, on: 1, nextOffset: 10, leaderEpoch: 3, isEnd: false)
+    let moved = plan.plan(now: .ms(0)) { _ in 2 }
+    #expect(moved.last == .open(2, leader: 2, [.init(partition: a, position: .offset(10), leaderEpoch: 3)]))
+    let fenced = NewswireError(.fencedLeaderEpoch, "epoch 3 ended earlier", metadata: ["end_offset": "5"])
+    plan.streamEnded(2, error: fenced, now: .ms(0), using: &random)
+    let effects = plan.plan(now: .ms(0)) { _ in 2 }
+    if case .failed(a, let error) = effects.last {
+      #expect(policy == .fail && error.reason == .offsetOutOfRange)
+    } else {
+      #expect(policy == .latest && effects == [.open(3, leader: 2, [start(a, .offset(5))])])
+    }
+  }
+
   @Test("one stream for each leader")
   func oneStreamPerLeader() {
     var plan = FetchPlan(resetPolicy: .fail)
