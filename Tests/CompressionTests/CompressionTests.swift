@@ -51,6 +51,16 @@ struct RecompressionTests {
     return try builder.build(codec: codec, producer: producer, compressor: compressRecords)
   }
 
+  @Test("zstd finds repetitions that are megabytes apart")
+  func farApart() throws {
+    var random = Seeded(1)
+    let noise = (0..<100_000).map { _ in UInt8.random(in: 0...255, using: &random) }
+    let part = noise + [UInt8](repeating: 0, count: 3 << 20)
+    let packed = try CompressionCodec.zstd.compress(part + part + part)
+    #expect(packed.count < 2 * noise.count)
+    #expect(try CompressionCodec.zstd.decompress(packed, limit: 3 * part.count).count == 3 * part.count)
+  }
+
   @Test(
     "the records, their numbers and their producer stay the same", arguments: CompressionCodec.allCases,
     CompressionCodec.allCases)

@@ -6,6 +6,8 @@ final class ZstdCompressor: @unchecked Sendable {
   private let context: OpaquePointer
 
   private static let pool = ContextPool<ZstdCompressor>()
+  /// The default level finds no repetitions that are further apart than this.
+  private static let windowBytes = 2 << 20
 
   private init?() {
     guard let made = ZSTD_createCCtx() else { return nil }
@@ -17,10 +19,12 @@ final class ZstdCompressor: @unchecked Sendable {
   static func compress(_ bytes: UnsafeRawBufferPointer, level: Int?) throws(CompressionError) -> [UInt8] {
     guard let compressor = pool.take(ZstdCompressor.init) else { throw CompressionCodec.zstd.outOfMemory }
     defer { if ZSTD_sizeof_CCtx(compressor.context) <= keptContextBytesMax { pool.give(compressor) } }
+    ZSTD_CCtx_reset(compressor.context, ZSTD_reset_session_and_parameters)
+    ZSTD_CCtx_setParameter(compressor.context, ZSTD_c_compressionLevel, Int32(level ?? Int(ZSTD_CLEVEL_DEFAULT)))
+    // A producer may have found them, and its batch must not grow many times when compaction writes it again.
+    if bytes.count > windowBytes { ZSTD_CCtx_setParameter(compressor.context, ZSTD_c_enableLongDistanceMatching, 1) }
     return try .filled(capacity: ZSTD_compressBound(bytes.count)) { output throws(CompressionError) in
-      let written = ZSTD_compressCCtx(
-        compressor.context, output.baseAddress, output.count, bytes.baseAddress, bytes.count,
-        Int32(level ?? Int(ZSTD_CLEVEL_DEFAULT)))
+      let written = ZSTD_compress2(compressor.context, output.baseAddress, output.count, bytes.baseAddress, bytes.count)
       guard ZSTD_isError(written) == 0 else { throw CompressionCodec.zstd.outOfMemory }
       return written
     }

@@ -120,7 +120,11 @@ struct BatchCleaning {
     guard reader.position == records.count else { return .same }
     counts.records += Int(header.recordsCount)
     counts.removed += Int(header.recordsCount - kept.count)
-    let horizon = hasMarks && header.nextOffset <= comparedEnd ? noteMarks(header, areLate: tombstonesMayGo) : nil
+    // A horizon lengthens every record's timestamp. Rather keep the tombstones than make a batch that nobody may open.
+    let sizeMax = kept.ranges.reduce(Int(kept.count) * Self.horizonBytesMax) { $0 + $1.count }
+    let canExpire = header.attributes.hasDeleteHorizon || sizeMax <= RecordBatchView.decompressedBytesMax
+    let horizon =
+      hasMarks && canExpire && header.nextOffset <= comparedEnd ? noteMarks(header, areLate: tombstonesMayGo) : nil
     if kept.count == 0 { return mustStay(header) ? .changed(try batch.emptied()) : .gone }
     guard kept.count < header.recordsCount || horizon != nil else { return .same }
     return .changed(
@@ -147,6 +151,8 @@ struct BatchCleaning {
     return known == nil ? due : nil
   }
 
+  /// The most that a record grows by when its batch gets a delete horizon.
+  private static var horizonBytesMax: Int { 10 }
   private static var lateMarksRest: Duration { .seconds(10) }
 
   /// True if this is the producer's last batch in the compacted range. Without it, a replica that copies this log would

@@ -56,7 +56,7 @@ struct BatchMaker {
         field: "records")
     }
     let size = Self.sizeMax(record)
-    if !writer.isEmpty, writer.sizeInBytes + size > configuration.messageBytesMax { try finish() }
+    if !writer.isEmpty, writer.sizeInBytes + size > fullBytes { try finish() }
     let target = target(size)
     bytesLeft -= size
     let headers = record.headers.map { RecordHeader(key: $0.key, value: $0.value) }
@@ -68,6 +68,12 @@ struct BatchMaker {
       throw ProducePlan.tooLarge(
         "record \(index) of the request takes \(writer.sizeInBytes) bytes as a batch", configuration)
     }
+  }
+
+  /// The size at which a batch is closed. Records that cannot be compressed grow a little when it is tried.
+  private var fullBytes: Int {
+    let most = configuration.messageBytesMax
+    return configuration.codec == .none ? most : most - most / 64 - 64
   }
 
   /// The memory of the current batch. Begins a new batch if there is none.
