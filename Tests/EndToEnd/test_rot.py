@@ -159,3 +159,27 @@ def test_rot_before_a_start(cluster, seed):
     read(cluster, number)
     is_mended(cluster, number)
     until("every record is read", lambda: read(cluster, number) == cluster.written, 60)
+
+
+@pytest.mark.parametrize("holders", [(1, 2), (1, 2, 3)])
+def test_rot_in_every_replica_at_different_places(cluster, name, holders):
+    topic = uuid.UUID(bytes=cluster.create_topic(name, on=holders).topic_id)
+    values = [f"record {number}.".encode() * 100 for number in range(20)]
+    for value in values:
+        assert wrote(cluster, broker.ProduceRequest(topic=name, records=[types.Record(value=value)]))
+
+    def logs():
+        return {number: file for number in holders for file in cluster.data.glob(f"broker-{number}/**/{topic}-0/*.log")}
+
+    for number, file in logs().items():
+        with open(file, "r+b") as opened:
+            opened.seek(opened.read().index(values[5 * number]))
+            opened.write(b"R")
+
+    def is_repaired():
+        if cluster.run("partitions", "verify", name).returncode != 0:
+            return False
+        return sum(all(value in file.read_bytes() for value in values) for file in logs().values()) == len(holders)
+
+    until("all replicas are whole", is_repaired, 40)
+    until("a write", lambda: wrote(cluster, broker.ProduceRequest(topic=name, records=[types.Record(value=b"more")])))

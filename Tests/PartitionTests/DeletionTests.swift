@@ -84,11 +84,12 @@ struct DeletionTests {
     #expect(bench.holds(3, 15, from: 4).proposed == [[1, 2, 3]])
   }
 
-  @Test("with flush=os only the leader is asked")
+  @Test("with flush=os the followers are waited for, too: they may lead next")
   func flushOS() throws {
     var bench = try leader(["flush": "os"])
     _ = bench.delete(7, before: 4)
-    #expect(bench.begin(at: 4, settled: 4).deleted == [[7, 4]])
+    #expect(bench.begin(at: 4, settled: 4) + bench.holds(2, 10, from: 4) == [])
+    #expect(bench.holds(3, 10, from: 4).deleted == [[7, 4]])
   }
 
   @Test("whoever waits is told when the leadership ends, the log fails, its disk is full, or the time is over")

@@ -63,7 +63,7 @@ struct CleaningBoundsTests {
     try host.append(keyed([("b", nil)]))
     for index in 0..<20 { try host.append(keyed([("c", "\(index)")])) }
     try host.perform()
-    host.ask { log, effects in log.deleteRecords(before: Offset(2), into: &effects) }
+    host.ask { log, effects in log.deleteRecords(before: Offset(2), now: Timestamp(0), into: &effects) }
     try host.perform()
     try host.clean()
     let segment = try #require(host.log.segmentFacts.first)

@@ -295,7 +295,7 @@ struct CompactionTests {
     while made == nil { if case .swap(let segment) = try cleaner.step() { made = segment } }
     let segment = try #require(made)
     let second = host.log.segmentFacts[1].offsets.lowerBound
-    host.ask { log, effects in log.deleteRecords(before: second, into: &effects) }
+    host.ask { log, effects in log.deleteRecords(before: second, now: Timestamp(0), into: &effects) }
     host.ask { log, effects in #expect(!log.swap(in: segment, into: &effects)) }
     try host.perform()
     #expect(try host.readRecords().first?.offset == second)

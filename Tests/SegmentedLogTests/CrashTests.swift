@@ -66,7 +66,7 @@ struct CrashTests {
         case 1: host.ask { log, effects in log.sync(into: &effects) }
         case 2:
           let start = Offset(Int64.random(in: 0...host.log.syncedEnd.offset.rawValue, using: &random))
-          host.ask { log, effects in log.deleteRecords(before: start, into: &effects) }
+          host.ask { log, effects in log.deleteRecords(before: start, now: Timestamp(0), into: &effects) }
         case 3...6: try host.perform(Int.random(in: 1...8, using: &random), deferSyncs: Bool.random(using: &random))
         default:
           let content = batch(

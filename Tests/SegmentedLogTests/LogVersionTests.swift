@@ -45,7 +45,7 @@ struct LogVersionTests {
       let cut = try host.log.cutLookUp(to: Offset(20)).perform(on: host.disk)
       host.ask { log, effects in log.truncate(to: cut, into: &effects) }
       for index in 0..<40 { try host.append(keyed([("k\(index)", "another value")])) }
-    case .deleted: host.ask { log, effects in log.deleteRecords(before: Offset(30), into: &effects) }
+    case .deleted: host.ask { log, effects in log.deleteRecords(before: Offset(30), now: Timestamp(0), into: &effects) }
     case .cleaned: try host.clean()
     }
     try host.perform()

@@ -51,7 +51,7 @@ struct ProducerTests {
     for number in 20..<60 as Range<Int32> { try host.append(try batch(number * 2)) }
     try host.append(try batch(0, id: 8))
     try host.perform()
-    host.ask { $0.deleteRecords(before: Offset(40), into: &$1) }
+    host.ask { $0.deleteRecords(before: Offset(40), now: Timestamp(0), into: &$1) }
     try host.perform()
     try cut(host, to: 40)
     for _ in 0..<2 {

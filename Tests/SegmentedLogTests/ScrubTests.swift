@@ -186,7 +186,7 @@ struct ScrubTests {
     #expect(!host.log.stillHolds(last))
 
     let again = try #require(host.log.check(behind: nil, bytesMax: 300))
-    host.ask { log, effects in log.deleteRecords(before: Offset(10), into: &effects) }
+    host.ask { log, effects in log.deleteRecords(before: Offset(10), now: Timestamp(0), into: &effects) }
     host.ask { log, effects in
       log.applyRetention(now: host.now, highWatermark: log.logEndOffset, into: &effects)
     }

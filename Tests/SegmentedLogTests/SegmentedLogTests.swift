@@ -33,10 +33,10 @@ struct SegmentedLogTests {
       return
     }
     #expect(range == Offset(0)..<Offset(4))
-    host.ask { log, effects in log.deleteRecords(before: Offset(2), into: &effects) }
+    host.ask { log, effects in log.deleteRecords(before: Offset(2), now: Timestamp(0), into: &effects) }
     #expect(host.log.ends.logStartOffset == Offset(2) && host.log.ends.settledStartOffset == Offset(0))
     let queued = host.queue.count
-    host.ask { log, effects in log.deleteRecords(before: Offset(2), into: &effects) }
+    host.ask { log, effects in log.deleteRecords(before: Offset(2), now: Timestamp(0), into: &effects) }
     #expect(host.queue.count == queued, "the start is on its way to the disk")
     try host.perform()
     #expect(host.log.ends.settledStartOffset == Offset(2) && host.log.ends.keptStartOffset == Offset(0))

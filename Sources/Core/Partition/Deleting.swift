@@ -9,8 +9,7 @@ struct WaitingDeletion: Hashable, Sendable {
 }
 
 /// Deletion of records. It is complete once enough replicas are in sync and each has persisted its new log start, so
-/// that no future leader can start earlier. With `flush=os`, nothing waits for disks and the leader's own log start is
-/// enough.
+/// that no future leader can start earlier.
 extension Partition {
   /// How long to wait for the in-sync replicas.
   static let deletionPatience = Duration.seconds(20)

@@ -61,7 +61,7 @@ extension Partition {
   }
 
   /// The end of the records that are durable by the topic's `flush` setting.
-  var held: Offset { configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset }
+  public var held: Offset { configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset }
 
   /// Handles the leader's answer, ignoring all but the answer to the latest question. A late one may refer to a log
   /// that has since been truncated and now holds acknowledged records.

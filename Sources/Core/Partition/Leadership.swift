@@ -324,11 +324,9 @@ public struct Leadership: Sendable {
   ) {
     guard !deletions.isEmpty, inSync.committed.count >= insyncReplicasMin(configuration) else { return }
     var gone = log.settledStartOffset
-    if configuration.flush != .os {
-      for replica in inSync.maximal where replica != own.broker {
-        guard let follower = followers[replica] else { return }
-        gone = min(gone, follower.logStart)
-      }
+    for replica in inSync.maximal where replica != own.broker {
+      guard let follower = followers[replica] else { return }
+      gone = min(gone, follower.logStart)
     }
     for deletion in deletions where deletion.before <= gone {
       effects.append(.recordsDeleted(deletion.request, logStartOffset: gone))

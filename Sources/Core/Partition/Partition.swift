@@ -82,7 +82,7 @@ public struct Partition: Sendable {
     switch event {
     case .roleAssigned(let assignment, let registration): assign(assignment, registration, moment, into: &effects)
     case .writersFenced(let least): writerEpochMin = max(writerEpochMin ?? least, least)
-    case .configurationChanged(let configuration): self.configuration = configuration
+    case .configurationChanged(let configuration): configure(configuration, into: &effects)
     case .produceReceived(let request): produce(request, at: moment, into: &effects)
     case .produceTimedOut(let request): giveUp([request], unknownOutcome("the request timed out"), &effects)
     case .logAdvanced(let ends): logAdvanced(ends, into: &effects)
@@ -121,6 +121,12 @@ public struct Partition: Sendable {
 
   /// True if the log would start earlier after a power failure.
   public var hasUnsettledStart: Bool { log.settledStartOffset < log.logStartOffset }
+
+  private mutating func configure(_ new: TopicConfiguration, into effects: inout [PartitionEffect]) {
+    // From now on only synced records count as held, and no write may come that would sync the earlier ones.
+    if configuration.flush == .os, new.flush != .os { effects.append(.syncLog) }
+    configuration = new
+  }
 
   // MARK: Roles
 
@@ -189,6 +195,15 @@ public struct Partition: Sendable {
     case .follower(let following): following.epoch
     case .leaderless(let epoch): epoch
     case .failed: nil
+    }
+  }
+
+  /// The broker that leads, as far as this replica knows.
+  public var leader: BrokerID? {
+    switch role {
+    case .leader: broker
+    case .follower(let following): following.leader
+    case .leaderless, .failed: nil
     }
   }
 

@@ -1,12 +1,14 @@
 public import Model
 
 extension SegmentedLog {
-  /// Deletes the records before `offset`, which must be within the log. Whole segments before it are removed from disk.
+  /// Deletes the records before `offset`, which must be within the log. Whole segments before it are removed from disk,
+  /// even the active one.
   ///
   /// Durable once a `checkpointed` event has this log start or a later one.
-  public mutating func deleteRecords(before offset: Offset, into effects: inout [LogEffect]) {
+  public mutating func deleteRecords(before offset: Offset, now: Timestamp, into effects: inout [LogEffect]) {
     precondition(state == .open && offset <= end.offset, "a log cannot start behind its end")
     guard offset > max(checkpoint.logStartOffset, startRequested) else { return }
+    if offset == end.offset, end.position > 0 { roll(now: now, into: &effects) }
     logStartOffset = max(logStartOffset, offset)
     removeSegmentsBeforeStart(into: &effects)
   }

@@ -54,7 +54,7 @@ public final class LogFolder: Sendable {
   private static let kind: UInt32 = 0x4e57_4644
   private static let identityName = "folder"
   private static let deletedSuffix = ".deleted"
-  private static let damagedSuffix = ".damaged"
+  static let damagedSuffix = ".damaged"
   private static let unknownSuffix = ".unknown"
   /// How long replicas that were put aside are kept, in seconds.
   private static let asideKept = 7 * 24 * 3600

@@ -192,8 +192,8 @@ public final class PartitionLog {
     return appended
   }
 
-  /// Performs the sync that was requested soon.
-  func syncNow() {
+  /// Syncs everything that has been appended.
+  public func syncNow() {
     isSyncComing = false
     log.sync(into: &effects)
     ask()
@@ -223,7 +223,7 @@ public final class PartitionLog {
       return syncNow()
     }
     guard offset > log.ends.settledStartOffset else { return completion(.success(())) }
-    log.deleteRecords(before: offset, into: &effects)
+    log.deleteRecords(before: offset, now: wallClock(), into: &effects)
     startWaiters.append(Waiter(offset: offset, completion: completion))
     ask()
     owner?.logProgressed(nil)

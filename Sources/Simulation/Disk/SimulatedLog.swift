@@ -227,19 +227,23 @@ final class SimulatedLog {
     }
   }
 
-  func deleteRecords(before offset: Offset) {
+  func deleteRecords(before offset: Offset, now: Timestamp) {
     guard log.state == .open else { return }
     let offset = min(offset, log.logEndOffset)
     guard offset <= log.syncedEnd.offset else {
-      log.sync(into: &effects)
-      ask()
-      return afterAll { [self] in if offset <= log.syncedEnd.offset { deleteRecords(before: offset) } }
+      sync()
+      return afterAll { [self] in if offset <= log.syncedEnd.offset { deleteRecords(before: offset, now: now) } }
     }
     guard offset > log.ends.settledStartOffset else { return }
-    log.deleteRecords(before: offset, into: &effects)
+    log.deleteRecords(before: offset, now: now, into: &effects)
     forgetDeleted()
     ask()
     onProgress?(nil)
+  }
+
+  func sync() {
+    log.sync(into: &effects)
+    ask()
   }
 
   /// Drops the batches of deleted segments.

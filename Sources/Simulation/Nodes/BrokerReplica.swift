@@ -259,7 +259,8 @@ final class BrokerReplica {
       world.count(.logsEmptied)
       storage.restart(at: start, producers: producers, now: broker.timestamp) { [self] in logCut($0) }
       comparedTo = min(comparedTo, start)
-    case .moveLogStart(let start): storage.deleteRecords(before: start)
+    case .syncLog: storage.sync()
+    case .moveLogStart(let start): storage.deleteRecords(before: start, now: broker.timestamp)
     case .reportDamage(let refusal): found(.damaged(file: "\(place)", position: 0, finding: refusal.message))
     }
   }

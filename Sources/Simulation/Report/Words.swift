@@ -55,6 +55,7 @@ func describe(_ effect: PartitionEffect) -> String {
     "tell \(leader) in epoch \(epoch): holds \(start)..<\(held)"
   case .cutLog(let end): "cut the log to \(end)"
   case .emptyLog(let start, _): "empty the log, it begins at \(start)"
+  case .syncLog: "sync the log"
   case .moveLogStart(let start): "the log starts at \(start)"
   case .reportDamage(let refusal): "reports damage: \(refusal.message)"
   }

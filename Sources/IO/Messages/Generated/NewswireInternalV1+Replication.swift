@@ -121,6 +121,10 @@ extension NewswireInternalV1 {
     /// With `begin_at_offset`: the producers that wrote before it, as the batches no longer show them. A version (u16,
     /// big-endian, currently 1), followed by the producers in the format of a log's manifest.
     public var producers: [UInt8] = []
+    /// The leader epoch in which it was written. The follower may take it from a log that it has put aside.
+    ///
+    /// Nil if it is not there.
+    public var damagedBatchEpoch: Int32? = nil
     /// Batches as stored in the leader's log.
     public var batches: Bytes.Payload = .none
 
@@ -143,6 +147,7 @@ extension NewswireInternalV1 {
       beginAtOffset: Int64? = nil,
       reasonText: String = "",
       producers: [UInt8] = [],
+      damagedBatchEpoch: Int32? = nil,
       batches: Bytes.Payload = .none
     ) {
       self.topicID = topicID
@@ -159,6 +164,7 @@ extension NewswireInternalV1 {
       self.beginAtOffset = beginAtOffset
       self.reasonText = reasonText
       self.producers = producers
+      self.damagedBatchEpoch = damagedBatchEpoch
       self.batches = batches
     }
   }
@@ -273,6 +279,7 @@ extension NewswireInternalV1.ReplicateResponse: WireMessage {
     if wire.pointee.beginning_presence_case.rawValue == 12 { self.beginAtOffset = wire.pointee.begin_at_offset }
     self.reasonText = CValue.string(wire.pointee.reason_text)
     self.producers = CValue.bytes(wire.pointee.producers)
+    if wire.pointee.damage_presence_case.rawValue == 15 { self.damagedBatchEpoch = wire.pointee.damaged_batch_epoch }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ReplicateResponse>, in arena: Arena) {
@@ -297,6 +304,10 @@ extension NewswireInternalV1.ReplicateResponse: WireMessage {
     }
     wire.pointee.reason_text = arena.string(self.reasonText)
     wire.pointee.producers = arena.bytes(self.producers)
+    if let value = self.damagedBatchEpoch {
+      wire.pointee.damage_presence_case = .init(15)
+      wire.pointee.damaged_batch_epoch = value
+    }
   }
 
   package var wirePayload: Bytes.Payload {

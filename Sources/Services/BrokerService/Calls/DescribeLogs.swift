@@ -74,12 +74,12 @@ extension LocalPartition {
   }
 
   private var compaction: NewswireV1.LogCompaction? {
-    guard let debt = log.compactionDebt(now: wallClock(), highWatermark: state.knownWatermark) else {
-      return nil
-    }
+    let debt = log.compactionDebt(now: wallClock(), highWatermark: state.knownWatermark)
+    // Replicas still differ in their compacted parts after the topic's policy has changed.
+    guard debt != nil || log.cleaned.comparedEnd > log.logStartOffset else { return nil }
     return NewswireV1.LogCompaction(
       cleanedEndOffset: log.cleaned.cleanedEnd.rawValue, comparedEndOffset: log.cleaned.comparedEnd.rawValue,
-      dirtyBytes: Int64(debt.dirtyBytes), dirtyRatio: debt.dirtyRatio,
+      dirtyBytes: Int64(debt?.dirtyBytes ?? 0), dirtyRatio: debt?.dirtyRatio ?? 0,
       run: log.compactionRun.map { NewswireV1.CompactionRun($0, of: state.name) })
   }
 }

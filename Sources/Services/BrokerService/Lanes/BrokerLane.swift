@@ -25,6 +25,7 @@ final class BrokerLane {
   }
   /// Readers of other brokers' partitions, which have to know when the leader changes.
   let leaders = LeaderWatches()
+  let handovers = Handovers()
   /// The topic of the latest request. Most calls name the same one as the call before.
   private var latestTopic: CalledTopic?
   /// True once leadership is being handed over: partitions that another broker can lead take no new writes here.
@@ -259,12 +260,24 @@ final class BrokerLane {
   func add(_ failure: Refusal, for place: TopicPartition) { failures[place] = failure }
 
   func update(_ assignment: ReplicaAssignment) {
-    partitions[assignment.place]?.update(assignment)
-    noteCompaction(of: assignment.place)
+    change(assignment.place, to: assignment.state) { [self] in
+      partitions[assignment.place]?.update(assignment)
+      noteCompaction(of: assignment.place)
+    }
+  }
+
+  /// Calls `body`, which applies `state` to a replica: at once, unless a working leader has writes to finish first.
+  func change(_ place: TopicPartition, to state: PartitionState?, _ body: @escaping () -> Void) {
+    if !isStopping, let state, let partition = partitions[place], partition.isHandedOver(in: state) {
+      return handovers.putOff(partition, body)
+    }
+    handovers.finish(place)
+    body()
   }
 
   /// Removes the replica. `completion` runs once its log is closed.
   func remove(_ place: TopicPartition, completion: @escaping () -> Void) {
+    handovers.finish(place)
     failures[place] = nil
     guard let partition = partitions.removeValue(forKey: place) else { return completion() }
     partition.resign()
@@ -284,6 +297,7 @@ final class BrokerLane {
 
   /// Gives up all leadership, because the broker's registration is no longer valid.
   func resignAll() {
+    handovers.finishAll()
     for partition in replicas { partition.resign() }
   }
 
@@ -332,6 +346,7 @@ final class BrokerLane {
   /// Takes no new requests and ends open-ended calls. `completion` runs once pending produce requests are answered.
   func stopServing(completion: @escaping () -> Void) {
     isStopping = true
+    handovers.finishAll()
     let told = ending.sorted { $0.key < $1.key }
     ending = [:]
     for (_, body) in told { body() }

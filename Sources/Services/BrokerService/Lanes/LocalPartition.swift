@@ -36,8 +36,9 @@ final class LocalPartition {
   private var deletions: [RequestID: (Result<Offset, Refusal>) -> Void] = [:]
   /// The lane's turn in which this replica is visited next; `.max` if the passing of time changes nothing for it.
   private(set) var visitTurn = Int.max
-  /// The lane's turns of the last event and of the last change of role.
+  /// The lane's turns of the last event, append and change of role.
   private var eventTurn = 0
+  private var appendTurn = Int.min
   private var roleTurn = 0
   /// The number of bytes to read after a crash, as last reported to the lane.
   private var bytesBehindCheckpoint = 0
@@ -194,10 +195,22 @@ final class LocalPartition {
   }
 
   /// True if another broker is about to lead. No new writes are begun, so that none is left unfinished.
-  private var isBeingHandedOver: Bool { lane.isHandingOver && state.leaderEpoch != nil && hasOthersInSync }
+  private var isBeingHandedOver: Bool {
+    (lane.isHandingOver && hasOthersInSync || lane.handovers.contains(place)) && state.leaderEpoch != nil
+  }
 
   /// True if a caller still waits for a write to a partition that is being handed over.
   var hasUnfinishedWrites: Bool { isBeingHandedOver && appends.contains { $0.caller != nil } }
+
+  /// True if all of the log is as durable as the topic demands.
+  var holdsAll: Bool { state.held == log.logEndOffset }
+
+  /// True if the partition has just been written to, and its leader gives way in `next` although it has not failed.
+  func isHandedOver(in next: PartitionState) -> Bool {
+    guard lane.visitTurn < appendTurn + Self.restlessTurns, let leader = state.leader, next.leader ?? leader != leader
+    else { return false }
+    return next.isr.contains(leader) || !next.hasReplica(on: leader)
+  }
 
   private func handle(_ event: PartitionEvent, at now: Timestamp = wallClock()) {
     take(event, at: now)
@@ -246,6 +259,7 @@ final class LocalPartition {
     case .askLeader(let leader, let position): lane.replication.ask(leader, position, for: self)
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
+    case .syncLog: log.syncNow()
     case .cutLog(let end): log.truncate(to: end) { [weak self] in self?.logCut($0.map { _ in () }) }
     case .emptyLog(let start, let producers):
       log.restart(at: start, producers: producers, now: now) { [weak self] in self?.logCut($0) }
@@ -274,6 +288,7 @@ final class LocalPartition {
       precondition(appended.baseOffset == batch.baseOffset, "the log and the partition disagree on its end")
       lane.metrics.bytesIn.add(bytes.count)
       lane.writtenBytes += bytes.count
+      appendTurn = lane.visitTurn
     } catch {
       logProgressed(error)
     }
@@ -387,18 +402,15 @@ final class LocalPartition {
   }
 
   /// Takes batches from the leader, whose bytes have been checked, or just a new high watermark.
-  func leaderDelivered(
-    leaderEpoch: LeaderEpoch, baseOffset: Offset, batches: [ByteSlice], headers: [RecordBatchHeader],
-    highWatermark: Offset, logStartOffset: Offset
-  ) {
-    let id = appends.insert(
-      Append(
-        write: BatchesToAppend(batches: Handful(batches), headers: headers, acks: .none, leaderEpoch: leaderEpoch)))
+  func leaderDelivered(_ delivery: Delivery) {
+    let write = BatchesToAppend(
+      batches: Handful(delivery.batches), headers: delivery.headers, acks: .none, leaderEpoch: delivery.leaderEpoch)
+    let id = appends.insert(Append(write: write))
     handle(
       .batchesReceived(
         ReplicaBatches(
-          request: id, leaderEpoch: leaderEpoch, baseOffset: baseOffset, batches: headers,
-          highWatermark: highWatermark, logStartOffset: logStartOffset)))
+          request: id, leaderEpoch: delivery.leaderEpoch, baseOffset: delivery.baseOffset, batches: delivery.headers,
+          highWatermark: delivery.highWatermark, logStartOffset: delivery.logStartOffset)))
     _ = appends.remove(id)
   }
 

@@ -389,8 +389,9 @@ final class ReplicaDirectory {
 
   private func delete(_ place: TopicPartition, _ folder: UUID128) {
     let me = LoopBound(self, on: loop)
+    let state = applied?.partition(place)
     lanes.owner(of: place).execute { lane in
-      lane.remove(place) { me.execute { $0.deleteFolder(place, folder) } }
+      lane.change(place, to: state) { lane.remove(place) { me.execute { $0.deleteFolder(place, folder) } } }
     }
   }
 

@@ -205,8 +205,13 @@ final class FollowerFeeder {
   }
 
   private func failed(_ read: FeedRead, _ failure: LogFailure) {
-    guard feed.awaits(read), let partition = fed[read.place]?.partition else { return }
-    _ = partition.refusal(failure)
+    guard feed.awaits(read), let fed = fed[read.place] else { return }
+    _ = fed.partition.refusal(failure)
+    if case .damaged = failure, let epoch = fed.partition.log.history.epoch(toSalvage: read.from) {
+      var notice = delivery(of: fed, at: read.from)
+      notice.damagedBatchEpoch = epoch.rawValue
+      outgoing.append(notice)
+    }
     _ = lane.loop.schedule(after: Self.retryAfter) { [weak self] in
       guard let self, !isOver, feed.awaits(read) else { return }
       askAgain(read.place)

@@ -28,6 +28,7 @@ final class LeaderLink {
   private struct Follower {
     let partition: LocalPartition
     var intake = ReplicaIntake()
+    var isSalvaging = false
   }
 
   private static let wordsMax = 5_000
@@ -228,15 +229,34 @@ final class LeaderLink {
       let bytes = message.batches.count
       guard followers[place]?.intake.delivered(bytes, nextOffset: delivery.nextOffset) == true else { return }
       lane.metrics.replicatedIn.add(bytes)
-      partition.leaderDelivered(
-        leaderEpoch: delivery.leaderEpoch, baseOffset: delivery.baseOffset, batches: delivery.batches,
-        headers: delivery.headers, highWatermark: delivery.highWatermark, logStartOffset: delivery.logStartOffset)
+      partition.leaderDelivered(delivery)
+      if let epoch = message.damagedBatchEpoch { salvage(message, LeaderEpoch(epoch), for: partition) }
     } catch {
       lane.metrics.malformedDeliveries.add()
       lane.logger.error(
         "what a leader has sent cannot be right; asking again",
         ["leader": "broker \(leader)", "partition": "\(place)", "cause": "\(error)"])
       rest()
+    }
+  }
+
+  /// Takes a batch that is damaged at the leader from this broker's former log. If all replicas have rotted in different
+  /// places, that is the only way for one to become whole.
+  private func salvage(
+    _ notice: NewswireInternalV1.ReplicateResponse, _ epoch: LeaderEpoch, for partition: LocalPartition
+  ) {
+    let place = partition.place
+    guard followers[place]?.isSalvaging == false else { return }
+    followers[place]?.isSalvaging = true
+    partition.log.salvage(batchAt: Offset(notice.baseOffset), writtenIn: epoch) { [self] batch in
+      followers[place]?.isSalvaging = false
+      guard let batch, followers[place]?.partition === partition else { return }
+      var message = notice
+      message.batches = .bytes(batch)
+      guard let delivery = try? Delivery(message) else { return }
+      lane.logger.info(
+        "batch salvaged from a damaged replica", ["partition": "\(place)", "offset": "\(notice.baseOffset)"])
+      partition.leaderDelivered(delivery)
     }
   }
 }

@@ -1,0 +1,40 @@
+public import Model
+internal import RecordBatch
+
+extension LogStorage {
+  /// Finds one batch in the files of a log that is damaged elsewhere, without relying on its manifest.
+  ///
+  /// An offset and a leader epoch identify a batch on all replicas. Nil unless it is intact and as it was written:
+  /// compaction treats each replica differently.
+  public func salvage(batchAt offset: Offset, writtenIn epoch: LeaderEpoch) throws(LogFailure) -> [UInt8]? {
+    let segments = try fileNames().compactMap { LogFile(name: $0)?.segment }
+    guard let id = segments.filter({ $0.base <= offset }).max(), let size = try size(of: .records(id)) else {
+      return nil
+    }
+    let extent = SegmentExtent(
+      id: id, end: LogPosition(offset: Offset(.max), segment: id, position: size),
+      offsetIndexBytes: try self.size(of: .offsetIndex(id)) ?? 0, timeIndexBytes: 0)
+    var scanner = SegmentScanner(storage: self, segment: id, end: size)
+    var search = IndexSearch(storage: self, segment: extent)
+    var place = try search.start(for: offset, scanner: &scanner)
+    while place.offset <= offset,
+      case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset)
+    {
+      if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned,
+        try scanner.isChecksumRight(header, at: place.position)
+      {
+        return try bytes(.records(id), at: place.position, count: header.sizeInBytes)
+      }
+      place.pass(header)
+    }
+    return nil
+  }
+}
+
+extension LogHistory {
+  /// The leader epoch of the batch at `offset`, if an older copy may stand in for it. Nil where tombstones have been
+  /// removed, because the copy could bring deleted records back.
+  public func epoch(toSalvage offset: Offset) -> LeaderEpoch? {
+    offset >= tombstonesRemovedEnd ? epochs.epoch(at: offset) : nil
+  }
+}
