@@ -3,6 +3,7 @@
 import itertools
 import os
 import signal
+import threading
 import time
 from concurrent import futures
 
@@ -13,7 +14,7 @@ from Harness import kafka, stubs
 from Harness.cluster import Cluster, until
 from Harness.stubs import broker, types
 from test_failover import active
-from test_moving import command
+from test_moving import command, whole
 
 PARTITIONS = range(6)
 
@@ -121,6 +122,33 @@ def test_readers_miss_nothing_while_single_partitions_move(cluster, topic):
         assert sorted(itertools.islice(records, len(PARTITIONS))) == expected
         assert [(part.partition, r.offset) for part in fetch.result().partitions for r in part.records] == expected
     stream.cancel()
+
+
+def test_a_read_that_is_under_way_when_its_replica_leaves_is_no_sign_of_loss(cluster, name):
+    def keep_reading():
+        while not done.is_set():
+            # Each answer takes a trip to the disk thread.
+            stream = consume(cluster, name, until_end=True, form=types.RECORDS_FORM_BATCHES, max_bytes=1, checked=True)
+            assert [answer.next_offset for answer in stream] == list(range(1, 2001))
+
+    def move(to):
+        command(cluster, "partitions", "reassign", f"{name}:0={to}")
+        whole(cluster, name, [[to]])
+
+    cluster.create_topic(name, on=[1])
+    for to in (2, 1):
+        list(cluster.broker().ProduceStream(iter([broker.ProduceRequest(topic=name, records=[{}])] * 1000), timeout=60))
+        move(to)
+    done = threading.Event()
+    with futures.ThreadPoolExecutor() as pool:
+        readers = [pool.submit(keep_reading) for _ in range(4)]
+        try:
+            for to in (2, 1) * 8:
+                time.sleep(0.2)
+                move(to)
+        finally:
+            done.set()
+    assert [reader.exception() for reader in readers] == [None] * 4
 
 
 def test_a_reader_that_pauses_for_long_goes_on_where_it_was(cluster, topic):

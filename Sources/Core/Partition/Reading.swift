@@ -90,7 +90,9 @@ extension Partition {
     guard let epoch, let present = visible?.epoch else { return nil }
     // A follower may have yet to truncate its log, so it leaves the verdict to the leader.
     guard epoch <= present else { return notLeader() ?? epochMismatch(epoch) }
-    guard let (_, end) = epochs.end(of: epoch, logEndOffset: log.logEndOffset), end < offset else { return nil }
+    // This log may have no records of that epoch at all.
+    let end = epochs.entries.first { $0.epoch > epoch }?.startOffset ?? log.logEndOffset
+    guard epoch < present, end < offset else { return nil }
     return notLeader()
       ?? Refusal(
         .fencedLeaderEpoch, "epoch \(epoch) of \(name) ended at offset \(end), before offset \(offset)",

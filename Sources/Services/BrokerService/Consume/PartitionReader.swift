@@ -65,8 +65,8 @@ final class PartitionReader {
   private var hint: BatchPlace?
   /// Decoded records that have not been requested yet, the next ones last.
   private var prepared: [StructuredRecords] = []
-  /// The leader epoch in which they were read. In another one, the log may have others.
-  private var preparedIn: LeaderEpoch?
+  /// The leader epoch in which the last read began.
+  private var readIn: LeaderEpoch?
   private var hasAnswered = false
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.
   private var isSuspicious = false
@@ -122,7 +122,7 @@ final class PartitionReader {
   /// Reads the next step. Call it only after the previous one has been answered.
   func next(bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
     guard !isCancelled else { return }
-    if preparedIn != partition.state.visible?.epoch { dropPrepared() }
+    if isReadOutdated { dropPrepared() }
     if let part = prepared.popLast() {
       position = part.nextOffset
       partition.readAhead.note(self, prepared, at: partition.loop.now)
@@ -130,7 +130,7 @@ final class PartitionReader {
       answer.records = part.records
       return completion(.answer(answer))
     }
-    preparedIn = partition.state.visible?.epoch
+    readIn = partition.state.visible?.epoch
     do throws(Refusal) {
       let bounds = try partition.bounds(from: position, mayFollow: wishes.mayFollow)
       guard end.map({ position < $0 }) ?? true else { return completion(.answer(news())) }
@@ -167,6 +167,9 @@ final class PartitionReader {
 
   // MARK: Steps
 
+  /// True if the replica's role has changed since the last read began. The log may have other records by now.
+  private var isReadOutdated: Bool { readIn != partition.state.visible?.epoch }
+
   private func wait(_ completion: (ReadStep) -> Void) {
     guard hasAnswered else { return completion(.answer(news())) }
     waiter = partition.whenChanged { [weak self] in
@@ -181,6 +184,7 @@ final class PartitionReader {
       guard !isCancelled else { return }
       switch result {
       case .success(let read?): take(read, bytesMax, completion)
+      case .success(nil) where isReadOutdated: next(bytesMax: bytesMax, completion)
       case .success(nil): wait(completion)
       case .failure(let failure): completion(.failed(partition.refusal(failure)))
       }
@@ -198,6 +202,7 @@ final class PartitionReader {
   }
 
   private func give(_ read: LogRead, _ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
+    guard !isReadOutdated else { return next(bytesMax: bytesMax, completion) }
     guard wishes.isStructured else {
       position = read.nextOffset
       var answer = news()
