@@ -57,6 +57,17 @@ struct LeadershipTests {
     #expect(state.leader == BrokerID(3) && state.isr == ids(3) && state.eligibleLeaders.isEmpty)
   }
 
+  @Test("a minimum that is lowered while nobody leads leaves the eligible replicas eligible")
+  func loweredInOutage() throws {
+    var cluster = try Cluster(brokers: 3)
+    try cluster.create("orders", assignments: [[1, 2, 3]])
+    for alive: [Int32] in [[1, 2], [1], []] { try cluster.pass(.seconds(11), alive: alive) }
+    let change = AlterTopics.Change(topic: .name("orders"), set: ["min.insync.replicas": "1"])
+    try cluster.ask(.alterTopics(AlterTopics(changes: [change])))
+    for id: Int32 in [3, 2] { try cluster.start(broker: id, incarnation: 2) }
+    #expect(try cluster.partitions("orders").first?.leader == BrokerID(2))
+  }
+
   @Test("a leader that does not know yet of a higher minimum cannot leave a replica behind")
   func raisedMinimum() throws {
     var cluster = try Cluster(brokers: 2)

@@ -67,6 +67,61 @@ struct MoveTests {
     #expect(moved.leaderEpoch == begun.leaderEpoch.next)
   }
 
+  @Test("a leader that is being drained gives way as soon as another replica is in sync")
+  func unwillingLeader() throws {
+    var cluster = try Cluster(brokers: 2, policy: quiet())
+    try cluster.create("orders", assignments: [[1, 2]])
+    try join(&cluster, isr: ids(1))
+    try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
+    try join(&cluster, isr: ids(1, 2))
+    #expect(try state(cluster).leader == BrokerID(2))
+  }
+
+  @Test("a drain that had no place goes on when there is one")
+  func drainGoesOn() throws {
+    var cluster = try Cluster(brokers: 2, policy: quiet())
+    try cluster.create("orders", assignments: [[1]])
+    for (id, isDraining): (Int32, Bool) in [(2, true), (1, true), (2, false)] {
+      try cluster.ask(.drainBroker(BrokerID(id), isDraining: isDraining, validateOnly: false))
+    }
+    try cluster.pass(.seconds(11), alive: [1, 2])
+    #expect(try state(cluster).target == ids(2))
+  }
+
+  @Test("moves without a leader to copy from hold up no others")
+  func leaderless() throws {
+    var policy = quiet()
+    policy.movesAtOnceMax = 1
+    var cluster = try Cluster(brokers: 3, policy: policy)
+    try cluster.create("orders", assignments: [[1], [2]])
+    try cluster.pass(.seconds(11), alive: [2, 3])
+    for index: Int32 in [0, 1] { try move(&cluster, index, to: ids(3)) }
+    #expect(try state(cluster, 1).adding == ids(3))
+  }
+
+  @Test("with fewer replicas, those on drained brokers go first, and then those that share a rack")
+  func leastNeeded() throws {
+    var cluster = Cluster(policy: quiet())
+    for (id, rack) in zip(1...3 as ClosedRange<Int32>, ["a", "a", "b"]) { try cluster.start(broker: id, rack: rack) }
+    for topic in ["orders", "drained"] { try cluster.create(topic, assignments: [[1, 2, 3]]) }
+    try cluster.ask(.alterTopics(AlterTopics(changes: [.init(topic: .name("orders"), replicationFactor: 2)])))
+    #expect(try state(cluster).replicas.map(\.broker) == ids(1, 3))
+    try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
+    try cluster.ask(.alterTopics(AlterTopics(changes: [.init(topic: .name("drained"), replicationFactor: 2)])))
+    #expect(try cluster.partitions("drained").first?.replicas.map(\.broker) == ids(2, 3))
+  }
+
+  @Test("a new broker gets replicas from its own rack if no other one can give any")
+  func withinRack() throws {
+    var cluster = Cluster()
+    for (id, rack) in zip(1...4 as ClosedRange<Int32>, ["a", "b", "c", "a"]) {
+      try cluster.start(broker: id, rack: rack)
+    }
+    try cluster.create("orders", assignments: Array(repeating: [1, 2, 3], count: 30))
+    try cluster.pass(.seconds(11), alive: [1, 2, 3, 4])
+    #expect(try state(cluster).target == ids(4, 2, 3))
+  }
+
   @Test("replicas that only go, or only change their order, need nobody to catch up")
   func shrinks() throws {
     var cluster = try Cluster(brokers: 3, policy: quiet())

@@ -273,6 +273,7 @@ extension ActiveMetadata {
       for id in coordinators { draft.changeLiveness(of: id, to: false) }
       guard isStep else { return }
       draft.replanDrains(without: unusable)
+      draft.planDrains()
       if policy.balances { draft.balance(sizes) }
     }
   }

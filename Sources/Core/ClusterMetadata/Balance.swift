@@ -44,8 +44,15 @@ extension Draft {
     guard !electSomePreferredLeaders(), counts.runningMoves.isEmpty, counts.waitingMoves.isEmpty,
       image.brokers.allSatisfy({ $0.availability == .active })
     else { return }
+    // Where racks keep replicas from moving between the extremes of the cluster, they can still move within a rack.
+    let usable = usableBrokers
+    let racks = Set(usable.compactMap(\.registration.rack)).sorted()
+    let groups = [usable] + racks.map { rack in usable.filter { $0.registration.rack == rack } }.filter { $0.count > 1 }
     for _ in 0..<policy.movesPerBalance {
-      guard moveByNumber(sizes) || moveByBytes(sizes) else { return }
+      guard
+        groups.contains(where: { moveByNumber(among: $0, sizes) })
+          || groups.contains(where: { moveByBytes(among: $0, sizes) })
+      else { return }
     }
   }
 
@@ -68,8 +75,8 @@ extension Draft {
 
   /// Moves a small replica from the broker with the most to the one with the fewest. Returns false if they are
   /// balanced.
-  private mutating func moveByNumber(_ sizes: [TopicPartition: Int]) -> Bool {
-    let loads = usableBrokers.map(counts.load).sorted { ($0.replicaCount, $0.id) < ($1.replicaCount, $1.id) }
+  private mutating func moveByNumber(among brokers: [Broker], _ sizes: [TopicPartition: Int]) -> Bool {
+    let loads = brokers.map(counts.load).sorted { ($0.replicaCount, $0.id) < ($1.replicaCount, $1.id) }
     guard let least = loads.first, let most = loads.last,
       most.replicaCount - least.replicaCount > imbalanceMax(most.replicaCount)
     else { return false }
@@ -83,15 +90,17 @@ extension Draft {
 
   /// Moves a large replica from the broker with the most bytes to the one with the fewest, unless that would unbalance
   /// the replica counts. So the two kinds of balancing never undo each other.
-  private mutating func moveByBytes(_ sizes: [TopicPartition: Int]) -> Bool {
+  private mutating func moveByBytes(among brokers: [Broker], _ sizes: [TopicPartition: Int]) -> Bool {
     guard !sizes.isEmpty else { return false }
     var bytes: [BrokerID: Int] = [:]
     for (place, size) in sizes {
       for broker in image.partition(place)?.targetOrReplicas ?? [] { bytes[broker, default: 0] += size }
     }
     func held(_ broker: PlacementBroker) -> Int { bytes[broker.id] ?? 0 }
-    let loads = usableBrokers.map(counts.load).sorted { (held($0), $0.id) < (held($1), $1.id) }
-    guard let least = loads.first, let most = loads.last, let fewest = loads.map(\.replicaCount).min() else {
+    let loads = brokers.map(counts.load).sorted { (held($0), $0.id) < (held($1), $1.id) }
+    guard let least = loads.first, let most = loads.last,
+      let fewest = usableBrokers.map({ counts.load(of: $0).replicaCount }).min()
+    else {
       return false
     }
     let gap = held(most) - held(least)

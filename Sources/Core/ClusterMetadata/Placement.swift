@@ -85,12 +85,10 @@ public struct Placement: Sendable {
     return present.map { $0 == leaving ? added : $0 }
   }
 
-  /// Returns the partition's brokers for `factor` replicas; nil if there are too few. Removes replicas that are not in
-  /// sync first.
+  /// Returns the partition's brokers for `factor` replicas; nil if there are too few.
   mutating func resized(_ state: PartitionState, to factor: Int) -> [BrokerID]? {
     var chosen = state.targetOrReplicas
-    let inSync = chosen.filter(state.isr.contains)
-    if chosen.count > factor { chosen = (inSync + chosen.filter { !inSync.contains($0) }).prefix(factor).map { $0 } }
+    while chosen.count > factor, let spare = leastNeeded(of: chosen, state) { chosen.remove(at: spare) }
     while chosen.count < factor {
       guard let added = another(beside: chosen, avoiding: [], preferring: state.replicas.map(\.broker)) else {
         return nil
@@ -98,6 +96,16 @@ public struct Placement: Sendable {
       chosen.append(added)
     }
     return state.targetOrReplicas.filter(chosen.contains) + chosen.filter { !state.targetOrReplicas.contains($0) }
+  }
+
+  /// The index of the replica to remove first: one that is not in sync, then one on a broker that takes no replicas, then
+  /// one that shares its rack, then the last.
+  private func leastNeeded(of replicas: [BrokerID], _ state: PartitionState) -> Int? {
+    let usable = replicas.map { id in brokers.first { $0.id == id } }
+    return replicas.indices.map { index in
+      let rackUses = usable[index]?.rack.map { rack in usable.count { $0?.rack == rack } } ?? 1
+      return (state.isr.contains(replicas[index]) ? 0 : 1, usable[index] == nil ? 1 : 0, rackUses, index)
+    }.max(by: <)?.3
   }
 
   /// Reorders the brokers so that the one that is least often the topic's preferred leader comes first.

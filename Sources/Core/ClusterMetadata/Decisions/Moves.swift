@@ -44,13 +44,14 @@ extension Draft {
   }
 
   /// Adds replicas for waiting moves, as long as fewer than `movesAtOnceMax` are running. A running move that got a new
-  /// target does not count again, and one that waits for an unavailable broker does not count at all.
+  /// target does not count again, and one that waits for a leader or an unavailable broker does not count at all.
   mutating func beginMoves() {
     guard !counts.waitingMoves.isEmpty || !counts.redirectedMoves.isEmpty else { return }
     var room =
       policy.movesAtOnceMax
       - counts.runningMoves.count { place in
-        image.partition(place).map { state in state.adding.allSatisfy { !isLost($0, state) } } ?? false
+        image.partition(place).map { state in state.leader != nil && state.adding.allSatisfy { !isLost($0, state) } }
+          ?? false
       }
     let candidates = counts.redirectedMoves + (room > 0 ? counts.waitingMoves : [])
     guard !candidates.isEmpty else { return }
@@ -75,6 +76,11 @@ extension Draft {
   var usableBrokers: [Broker] { image.brokers.filter(\.isUsable) }
 
   // MARK: Draining
+
+  /// Plans what is left of all drains. There may be new places, or their moves may have been cancelled.
+  mutating func planDrains() {
+    for broker in image.brokers where broker.isDraining { planDrain(of: broker.id) }
+  }
 
   /// Plans another place for every replica on the broker, as far as other brokers can take them.
   mutating func planDrain(of id: BrokerID) {
@@ -101,12 +107,12 @@ extension Draft {
     image.broker(id)?.availability(of: state.folder(on: id)) != .active
   }
 
-  /// Chooses new places for replicas of drained brokers that were to move to a `lost` broker or to a failed folder,
-  /// unless that broker already holds the records.
+  /// Chooses new places for replicas of drained brokers that were to move to a `lost` broker or to a failed or full
+  /// folder, unless that broker already holds the records.
   mutating func replanDrains(without lost: [BrokerID]) {
     let drained = image.brokers.filter(\.isDraining).map(\.id)
     guard !drained.isEmpty else { return }
-    let ailing = image.brokers.filter { !$0.folderFaults.failed.isEmpty && !lost.contains($0.id) }.map(\.id)
+    let ailing = image.brokers.filter { $0.folderFaults != FolderFaults() && !lost.contains($0.id) }.map(\.id)
     for id in lost + ailing {
       let waiting = image.partitions { state in
         state.target.contains(id) && !state.isr.contains(id) && (state.adding.contains(id) || !state.hasReplica(on: id))

@@ -1,4 +1,4 @@
-import Model
+public import Model
 
 extension PartitionState {
   /// The current abilities of a partition's brokers, and its required number of replicas.
@@ -40,7 +40,7 @@ extension PartitionState {
   }
 
   /// All in-sync and eligible replicas, in replica order.
-  var members: [BrokerID] { replicas.map(\.broker).filter { isr.contains($0) || eligibleLeaders.contains($0) } }
+  public var members: [BrokerID] { replicas.map(\.broker).filter { isr.contains($0) || eligibleLeaders.contains($0) } }
 
   /// Updates members and leader according to the brokers' availability.
   ///
@@ -61,10 +61,10 @@ extension PartitionState {
       let lost = damaged.map(\.broker).filter { !isr.contains($0) }
       damaged = []
       eligibleLeaders = before.filter { !isr.contains($0) && !lost.contains($0) }
+      if isr.count >= circumstances.insyncReplicasMin { eligibleLeaders = [] }
     } else {
       eligibleLeaders = before.filter { !isr.contains($0) }
     }
-    if isr.count >= circumstances.insyncReplicasMin { eligibleLeaders = [] }
     damaged = damaged.filter { members.contains($0.broker) }
     leader = newLeader(circumstances)
   }
@@ -108,7 +108,11 @@ extension PartitionState {
       state.isr = newISR
       state.eligibleLeaders =
         newISR.count >= circumstances.insyncReplicasMin ? [] : before.filter { !newISR.contains($0) }
-      if state.finishMove(in: circumstances) { state.settle(in: circumstances.afterMove) }
+      if state.finishMove(in: circumstances) { return state.settle(in: circumstances.afterMove) }
+      // A leader with a full disk, or one being drained, may only have led because no other one could.
+      if leader.map(circumstances.isWilling) == false, newISR.contains(where: circumstances.isWilling) {
+        state.settle(in: circumstances)
+      }
     }
   }
 
@@ -171,6 +175,6 @@ extension Draft {
     settlePartitions(on: changed)
     guard availability == .active else { return }
     growConsumerOffsets()
-    for known in image.brokers where known.isDraining { planDrain(of: known.id) }
+    planDrains()
   }
 }
