@@ -122,7 +122,8 @@ def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on):
     until("reads after another start", lambda: refusal(assert_reads_go_on) is None)
 
 
-def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(cluster_on):
+@pytest.mark.parametrize("retention", [{"retention.bytes": "2000000"}, {"retention.ms": "1"}], ids=["some", "all"])
+def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(cluster_on, retention):
     cluster, disk = cluster_on("broker", 16 << 20)
     cluster.create_topic("orders", **{"segment.bytes": "1000000"})
 
@@ -137,10 +138,22 @@ def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(clu
 
     fill()
     assert megabytes() > 5
-    change = coordinator.TopicAlteration(topic="orders", set_configs={"retention.bytes": "2000000"})
+    change = coordinator.TopicAlteration(topic="orders", set_configs=retention)
     cluster.coordinator().AlterTopics(coordinator.AlterTopicsRequest(topics=[change]), timeout=10)
     until("deleted segments", lambda: megabytes() < 4)
     until("a write after there is room", lambda: refusal(lambda: produce_record(cluster, b"again")) is None)
+
+
+def test_a_disk_without_room_for_a_new_log_counts_as_full(cluster_on):
+    cluster, disk = cluster_on("broker", 16 << 20)
+    cluster.create_topic("orders")
+    produce_record(cluster, b"before")
+    # Until the group coordinator has taken its shards, their logs would notice.
+    time.sleep(3)
+    subprocess.run(["dd", "if=/dev/zero", f"of={disk.path}/filler", "bs=4096"], capture_output=True, check=False)
+    cluster.create_topic("more")
+    request = broker.DescribeLogsRequest()
+    until("the report", lambda: cluster.broker().DescribeLogs(request).folders[0].error.reason == "DISK_FULL", 10)
 
 
 def test_a_coordinator_with_a_full_disk_refuses_changes_and_serves_reads(cluster_on):

@@ -37,6 +37,19 @@ struct ScrubTests {
     try body(&host.disk.files[file.name]!.current)
   }
 
+  @Test("a batch is salvaged only if it is intact and has the very offset and epoch")
+  func salvage() throws {
+    let host = try written()
+    func salvaged(_ offset: Int64, _ epoch: Int32) throws -> Bool {
+      try host.disk.salvage(batchAt: Offset(offset), writtenIn: LeaderEpoch(epoch)) != nil
+    }
+    withFile(.records(SegmentID(.zero)), of: host) { $0[100] ^= 1 }
+    #expect(try [salvaged(2, 3), salvaged(22, 4)] == [true, true])
+    #expect(try ![salvaged(0, 3), salvaged(3, 3), salvaged(2, 4), salvaged(24, 4)].contains(true))
+    let history = LogHistory(epochs: host.log.epochs, tombstonesRemovedEnd: Offset(4))
+    #expect(history.epoch(toSalvage: Offset(2)) == nil && history.epoch(toSalvage: Offset(4)) == LeaderEpoch(3))
+  }
+
   @Test("a pass reads every durable batch once, piece by piece, and ends", arguments: [1, 300, 1 << 20])
   func whole(bytesMax: Int) throws {
     let host = try written()

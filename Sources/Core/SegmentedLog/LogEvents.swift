@@ -73,6 +73,7 @@ extension SegmentedLog {
   public mutating func mend(into effects: inout [LogEffect]) {
     removeWhatWasPutOff(into: &effects)
     guard case .stalled = state, let unwrittenCut else { return }
+    if isRemovalPutOff { effects.append(.giveReserve) }
     writeCut(unwrittenCut, into: &effects)
   }
 

@@ -188,11 +188,12 @@ enum SystemCalls {
     guard fsync(descriptor) == 0 else { throw failedSync(path) }
   }
 
-  /// The size of the folder's disk and its free space, in bytes.
+  /// The size of the folder's disk and its free space, in bytes. Without inodes for a log, no space is of use.
   static func space(of folder: String) throws(LogFailure) -> (total: Int, free: Int) {
     var status = statvfs()
     guard statvfs(folder, &status) == 0 else { throw failure("looking at", folder) }
-    return (Int(status.f_blocks) * Int(status.f_frsize), Int(status.f_bavail) * Int(status.f_frsize))
+    let lacksInodes = status.f_files > 0 && status.f_favail < 8
+    return (Int(status.f_blocks) * Int(status.f_frsize), lacksInodes ? 0 : Int(status.f_bavail) * Int(status.f_frsize))
   }
 
   /// The parent folder of `path`.

@@ -1108,7 +1108,7 @@ extension NewswireV1 {
     /// order for each partition. If a request is refused, its response has `error` set, and the call continues. The call
     /// ends with OK when the client has closed its side and every request has been answered.
     /// Requests without a producer id that wait to be forwarded to the same partition go together. Of those with one, five
-    /// go at a time for each partition.
+    /// go at a time for each partition. A request's `timeout` counts from its turn.
     /// The broker stops reading while 512 requests, or 8 MiB of records, are unanswered. When it shuts down, it answers
     /// the requests that it has begun, and then ends the call with SHUTTING_DOWN.
     public static let produceStream = Method<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>(

@@ -463,15 +463,25 @@ final class LocalPartition {
     switch failure {
     case .disk: lane.health.failed(folder, failure)
     case .diskFull: lane.health.full(folder, failure)
-    case .damaged:
-      lane.health.damaged(
-        place,
-        DiskHealth.Damage(
-          lastEpoch: log.epochs.latest, endOffset: log.logEndOffset, leaderEpoch: assignedEpoch,
-          registration: state.own.epoch, refusal: refusal))
+    case .damaged: reportDamage(refusal)
     case .unsupportedVersion, .wrongFolder, .outOfDescriptors, .overloaded, .deleted, .closed: break
     }
     return refusal
+  }
+
+  private func reportDamage(_ refusal: Refusal) {
+    lane.health.damaged(
+      place,
+      DiskHealth.Damage(
+        lastEpoch: log.epochs.latest, endOffset: log.logEndOffset, leaderEpoch: assignedEpoch,
+        registration: state.own.epoch, refusal: refusal))
+  }
+
+  /// Asks for a log in the wrong folder to be replaced. It goes on only if others already count on it.
+  func misplaced(_ refusal: Refusal, in partition: PartitionState) {
+    assignedEpoch = partition.leaderEpoch
+    reportDamage(refusal)
+    if !partition.members.contains(state.broker) { folderFailed(refusal) }
   }
 
   /// The bounds for reading from `offset`.

@@ -185,14 +185,29 @@ final class ReplicaDirectory {
       return open(assignment)
     }
     if canBeginAnew(assignment) { return mend(place) }
-    if entry.stage == .placed { lanes.owner(of: place).execute { $0.update(assignment) } }
+    guard entry.stage == .placed else { return }
+    reportIfMisplaced(assignment, in: entry.folder)
+    lanes.owner(of: place).execute { $0.update(assignment) }
+  }
+
+  /// Has a replica begin anew if it is not in the folder that the metadata names, whose failure or loss alone would
+  /// count. It has left this broker and returned between two images.
+  private func reportIfMisplaced(_ assignment: ReplicaAssignment, in folder: UUID128) {
+    guard let wanted = assignment.state.folder(on: id), wanted != folder else { return }
+    let refusal = Refusal(
+      .dataCorrupt, "partition \(assignment.place) belongs in the disk folder \(wanted), not in \(folder)")
+    lanes.owner(of: assignment.place).execute {
+      $0.replica(of: assignment.place)?.misplaced(refusal, in: assignment.state)
+    }
   }
 
   private func open(_ assignment: ReplicaAssignment) {
     let place = assignment.place
     let wanted = assignment.state.folder(on: id)
     let onDisk = takeFound(place)
-    let used = onDisk.firstIndex { wanted == nil || $0.folder == wanted }
+    let used =
+      onDisk.firstIndex { wanted == nil || $0.folder == wanted }
+      ?? (mayBeMisplaced(assignment) ? onDisk.indices.first : nil)
     // A copy in another folder was replaced while that folder was missing.
     for (index, replica) in onDisk.enumerated() where index != used { putAside(place, replica.folder, isOnly: false) }
     if let replica = used.map({ onDisk[$0] }) {
@@ -213,8 +228,13 @@ final class ReplicaDirectory {
 
   /// True if a log is missing that the folder has held, and others count on it.
   private func isMissing(_ assignment: ReplicaAssignment, from folder: LogFolder) -> Bool {
-    let members = assignment.state.isr + assignment.state.eligibleLeaders
-    return folder.hasHeld(assignment.place) && members.contains(id) && members.contains { $0 != id }
+    folder.hasHeld(assignment.place) && assignment.state.members.contains(id) && assignment.state.replicas.count > 1
+  }
+
+  /// True if a copy in another folder is the one that holds the acknowledged records.
+  private func mayBeMisplaced(_ assignment: ReplicaAssignment) -> Bool {
+    guard let folder = assignment.state.folder(on: id).flatMap({ folders[$0] }) else { return false }
+    return assignment.state.members.contains(id) && !isMissing(assignment, from: folder)
   }
 
   /// Opens the log on a worker thread, only a few at once: there may be thousands.
@@ -248,11 +268,13 @@ final class ReplicaDirectory {
       entries[place]?.stage = .placed
       let folder = entry.folder
       lanes.owner(of: place).execute { $0.add(opened, in: folder, assignment) }
+      reportIfMisplaced(assignment, in: folder)
     case .failure(let failure):
       entries[place]?.stage = .failed
       logger.error("replica cannot be opened", ["partition": "\(place)", "cause": "\(failure)"])
       let refusal = failure.refusal("partition \(place)")
       fail(place, refusal)
+      if case .diskFull = failure { health.full(entry.folder, failure) }
       if failure.isPassing { return retry(place) }
       if case .disk = failure { return health.failed(entry.folder, failure) }
       guard case .damaged = failure else { return }
@@ -288,7 +310,7 @@ final class ReplicaDirectory {
     guard let damage = health.damage(of: assignment.place), let entry = entries[assignment.place] else { return false }
     let state = assignment.state
     return [.failed, .placed].contains(entry.stage) && state.leader != nil && state.leader != id
-      && !state.isr.contains(id) && !state.eligibleLeaders.contains(id)
+      && !state.members.contains(id)
       && (state.leaderEpoch > damage.leaderEpoch || damage.registration != registration)
   }
 
@@ -330,8 +352,9 @@ final class ReplicaDirectory {
       case .success:
         logger.info("damaged replica put aside", ["partition": "\(place)", "folder": "\(folder.path)"])
         health.forget(place)
-        entries[place]?.stage = .opening
-        open(place, in: folder, LogConfiguration(assignment.configuration))
+        let next = assignment.state.folder(on: id).flatMap { self.folders[$0] } ?? folder
+        entries[place] = Entry(stage: .opening, folder: next.id)
+        open(place, in: next, LogConfiguration(assignment.configuration))
       case .failure(let failure):
         entries[place]?.stage = .failed
         logger.error("damaged replica not put aside", ["partition": "\(place)", "cause": "\(failure)"])

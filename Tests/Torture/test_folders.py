@@ -1,0 +1,63 @@
+"""A replica that is not where it should be must never be taken for an empty one."""
+
+import shutil
+
+import pytest
+
+from Harness.cluster import until
+from Torture.machines import BROKERS
+from Torture.test_disks import PARTITIONS, TOPIC, Cluster, Writer
+
+LAST = "broker-1"
+
+
+class TwoFolders(Cluster):
+    """Three brokers with two disk folders each."""
+
+    def start(self, machine):
+        before = self.environment
+        if machine in BROKERS:
+            self.environment = before | {"NEWSWIRE_DATA_FOLDERS": f"{self.folder(machine)}/a,{self.folder(machine)}/b"}
+        super().start(machine)
+        self.environment = before
+
+
+@pytest.fixture
+def stopped(scratch):
+    """A cluster whose brokers have stopped one by one, a writer that has written to all of them, and the last one's logs."""
+    with TwoFolders(scratch) as cluster:
+        assert cluster.create_topic(TOPIC, PARTITIONS, 3, **{"min.insync.replicas": "1"}) is None
+        writer = Writer(cluster)
+        writer.write_everywhere(count=3)
+        for machine in reversed(BROKERS):
+            cluster.terminate(machine)
+            until("its end", lambda: cluster.has_ended(machine))
+        value = bytes(200)
+        logs = [file.parent for file in cluster.folder(LAST).glob("?/*/*.log") if value in file.read_bytes()]
+        assert len(logs) == PARTITIONS
+        yield cluster, writer, logs
+
+
+def test_the_last_replica_in_sync_does_not_lead_without_its_log(stopped):
+    cluster, writer, logs = stopped
+    for log in logs:
+        shutil.rmtree(log)
+    for machine in BROKERS:
+        cluster.start(machine)
+    until("the brokers", cluster.is_serving)
+    until("no leaders", lambda: not any(partition.HasField("leader_id") for partition in cluster.partitions(TOPIC)))
+    until("an election", lambda: cluster.run("partitions", "elect", "--unclean", "--accept-loss", TOPIC).returncode == 0)
+    cluster.wait_until_equal()
+    writer.verify()
+
+
+def test_a_replica_that_has_only_ever_been_in_another_folder_is_used_and_then_moved(stopped):
+    cluster, writer, logs = stopped
+    for log in logs:
+        log.rename(cluster.folder(LAST) / {"a": "b", "b": "a"}[log.parent.name] / log.name)
+        (log.parent / "replicas").unlink(missing_ok=True)
+    for machine in BROKERS:
+        cluster.start(machine)
+    until("logs in their own folders", lambda: all(log.exists() for log in logs))
+    cluster.wait_until_equal()
+    writer.verify()
