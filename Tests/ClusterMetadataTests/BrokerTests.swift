@@ -4,6 +4,15 @@ import Testing
 
 @Suite("Brokers and their leases")
 struct BrokerTests {
+  @Test("a broker cannot bring a disk folder that holds another one's replicas")
+  func foreignFolder() throws {
+    var cluster = try Cluster(brokers: 1)
+    try cluster.create("orders", assignments: [[1]])
+    let taking = Cluster.registration(broker: 2, folders: Cluster.registration(broker: 1).folders)
+    let refusal = #expect(throws: Refusal.self) { try cluster.register(taking) }
+    #expect(refusal?.message.contains("holds replicas of broker 1") == true)
+  }
+
   @Test("a broker's epoch is the offset of its registration, and it begins fenced")
   func registration() throws {
     var cluster = Cluster()

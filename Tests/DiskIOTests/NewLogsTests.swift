@@ -36,6 +36,25 @@ struct NewLogsTests {
     later.release()
   }
 
+  @Test("a copy that was put aside never stands in for the log that replaced it, and deletions are remembered")
+  func superseded() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (replaced, deleted) = (Workbench.partition(0), Workbench.partition(1))
+    var folder = try bench.folder()
+    _ = openAll(folder)
+    try folder.putAsideUnknown(replaced)
+    _ = openAll(folder)
+    try folder.delete(deleted)
+    #expect(folder.hasUnnotedRemovals)
+    try folder.noteRemoved()
+    folder.release()
+    try FileManager.default.removeItem(atPath: "\(bench.path)/\(replaced)")
+    folder = try bench.folder()
+    #expect(try !folder.partitions().contains(replaced))
+    #expect(folder.hasHeld(replaced) && !folder.hasHeld(deleted) && !folder.hasUnnotedRemovals)
+  }
+
   @Test("the folder remembers what it has held, even if that is gone, until it is deleted")
   func remembers() throws {
     let bench = try Workbench()

@@ -38,10 +38,20 @@ def stopped(scratch):
         yield cluster, writer, logs
 
 
-def test_the_last_replica_in_sync_does_not_lead_without_its_log(stopped):
+def elsewhere(log):
+    return log.parent.with_name({"a": "b", "b": "a"}[log.parent.name]) / log.name
+
+
+def empty(log):
+    shutil.rmtree(log)
+    log.mkdir()
+
+
+@pytest.mark.parametrize("lose", [shutil.rmtree, empty])
+def test_the_last_replica_in_sync_does_not_lead_without_its_log(stopped, lose):
     cluster, writer, logs = stopped
     for log in logs:
-        shutil.rmtree(log)
+        lose(log)
     for machine in BROKERS:
         cluster.start(machine)
     until("the brokers", cluster.is_serving)
@@ -54,10 +64,18 @@ def test_the_last_replica_in_sync_does_not_lead_without_its_log(stopped):
 def test_a_replica_that_has_only_ever_been_in_another_folder_is_used_and_then_moved(stopped):
     cluster, writer, logs = stopped
     for log in logs:
-        log.rename(cluster.folder(LAST) / {"a": "b", "b": "a"}[log.parent.name] / log.name)
+        log.rename(elsewhere(log))
         (log.parent / "replicas").unlink(missing_ok=True)
     for machine in BROKERS:
         cluster.start(machine)
     until("logs in their own folders", lambda: all(log.exists() for log in logs))
     cluster.wait_until_equal()
+    writer.verify()
+
+
+def test_a_damaged_copy_in_another_folder_does_not_count_against_the_replica(stopped):
+    cluster, writer, logs = stopped
+    for log in logs:
+        (shutil.copytree(log, elsewhere(log)) / "manifest").write_bytes(b"rotten")
+    cluster.start(LAST)
     writer.verify()

@@ -106,6 +106,7 @@ public final class LogFolder: Sendable {
       try SystemCalls.removeFolder(path + "/" + name)
     }
     try takeBackUnknown()
+    try removeEmpty()
     try listed.read(with: try Self.partitions(in: path))
     try JournalReplay.run(in: path)
     cache.reserve.keep()
@@ -119,6 +120,26 @@ public final class LogFolder: Sendable {
       let since = try SystemCalls.modified(aside)
       asideSince.withLock { $0[folder] = since }
       try rename(aside, to: folder)
+    }
+  }
+
+  /// Keeps a copy that was put aside from ever being taken back, because a new log replaces it.
+  func supersedeUnknown(_ partition: TopicPartition) throws(LogFailure) {
+    let folder = path + "/" + partition.description
+    guard try SystemCalls.size(folder + Self.unknownSuffix) != nil else { return }
+    try rename(folder + Self.unknownSuffix, to: folder + Self.damagedSuffix)
+  }
+
+  /// Removes replicas' folders without a manifest or batches, which would be opened as new logs. Only `hasHeld` can tell
+  /// whether they were never finished or have lost their files.
+  private func removeEmpty() throws(LogFailure) {
+    partitions: for partition in try partitions() {
+      let folder = path + "/" + partition.description
+      guard try SystemCalls.size("\(folder)/\(LogFile.manifest)") == nil else { continue }
+      for name in try SystemCalls.names(in: folder) {
+        if case .records = LogFile(name: name), try SystemCalls.size("\(folder)/\(name)") != 0 { continue partitions }
+      }
+      try discard(folder)
     }
   }
 
@@ -203,8 +224,14 @@ public final class LogFolder: Sendable {
     }
   }
 
-  /// True if the replica's log has been created here and not been deleted since.
+  /// True if the replica's log has been created here and not been deleted or put aside since.
   public func hasHeld(_ partition: TopicPartition) -> Bool { listed.contains(partition) }
+
+  /// True if `noteRemoved` has something to write. Does not access the disk.
+  public var hasUnnotedRemovals: Bool { listed.isOutdated }
+
+  /// Notes durably which logs have been deleted or put aside, of which there may be thousands in a row.
+  public func noteRemoved() throws(LogFailure) { try listed.add([]) }
 
   /// Notes durably that these logs have been created.
   func noteCreated(_ partitions: [TopicPartition]) throws(LogFailure) { try listed.add(partitions) }
@@ -306,6 +333,7 @@ public final class LogFolder: Sendable {
 
   private func putAside(_ partition: TopicPartition, _ suffix: String) throws(LogFailure) {
     let folder = path + "/" + partition.description
+    listed.remove(partition)
     guard try SystemCalls.size(folder) != nil else { return }
     try cache.journals.forget(partition)
     try rename(folder, to: folder + suffix)

@@ -16,19 +16,20 @@ extension LogFolder {
       }
     }
     sync.passAllStops(of: begun.compactMap { try? $0.get()?.writer })
-    // Makes the new folders' names durable, and any left by an earlier attempt.
-    let named = Result { () throws(LogFailure) in
-      try SystemCalls.syncFolder(path)
-      try noteCreated(wanted.map(\.partition))
-    }
-    return zip(wanted, begun).map { wanted, begun in
+    let logs = zip(wanted, begun).map { wanted, begun in
       Result { () throws(LogFailure) in
-        let new = try begun.get()
-        try named.get()
-        guard let new else { return try open(wanted.partition, configuration: wanted.configuration, now: now) }
+        guard let new = try begun.get() else {
+          return try open(wanted.partition, configuration: wanted.configuration, now: now)
+        }
         return opened(try new.finished(), new.writer.files, .new)
       }
     }
+    // Makes the new folders' names durable, and any left by an earlier attempt.
+    let named = Result { () throws(LogFailure) in
+      try SystemCalls.syncFolder(path)
+      try noteCreated(zip(wanted, logs).filter { (try? $1.get()) != nil }.map(\.0.partition))
+    }
+    return logs.map { $0.flatMap { log in named.map { log } } }
   }
 }
 
@@ -44,6 +45,7 @@ private struct NewLog {
   ) throws(LogFailure) {
     let files = folder.files(of: partition)
     guard try SystemCalls.size(files.path) == nil else { return nil }
+    try folder.supersedeUnknown(partition)
     sync.watch(files)
     try SystemCalls.makeFolder(files.path)
     var effects: [LogEffect] = []

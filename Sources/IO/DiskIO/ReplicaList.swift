@@ -14,6 +14,8 @@ final class ReplicaList: Sendable {
 
   private let folder: String
   private let replicas = Mutex<Set<TopicPartition>>([])
+  /// The number of replicas in the file.
+  private let writtenCount = Atomic(0)
   /// Held while the file is written. Others only need `replicas`, and never wait for the disk.
   private let writing = Mutex(())
 
@@ -25,6 +27,7 @@ final class ReplicaList: Sendable {
     let bytes = try SystemCalls.contents("\(folder)/\(Self.name)", bytesMax: Self.bytesMax)
     let listed = Set(bytes.flatMap { try? Self.decode($0) } ?? [])
     replicas.withLock { $0 = listed }
+    writtenCount.store(listed.count, ordering: .relaxed)
     do throws(LogFailure) { try add(present) } catch {
       // On a full disk, the next start tries again.
       guard error.isPassing else { throw error }
@@ -34,18 +37,22 @@ final class ReplicaList: Sendable {
 
   func contains(_ partition: TopicPartition) -> Bool { replicas.withLock { $0.contains(partition) } }
 
-  /// Adds replicas durably.
+  /// True if the file differs from the list.
+  var isOutdated: Bool { replicas.withLock { $0.count } != writtenCount.load(ordering: .relaxed) }
+
+  /// Adds replicas, and makes the list durable.
   func add(_ partitions: [TopicPartition]) throws(LogFailure) {
     try writing.withLock { (_) throws(LogFailure) in
       let known = replicas.withLock { $0 }
       let all = known.union(partitions)
-      guard all.count > known.count else { return }
+      guard all.count > known.count || isOutdated else { return }
       try SystemCalls.replace(Self.name, in: folder, with: Self.encode(all))
+      writtenCount.store(all.count, ordering: .relaxed)
       replicas.withLock { $0.formUnion(partitions) }
     }
   }
 
-  /// Removes a replica. The file follows when the next one is added: until then, the metadata do not place it here.
+  /// Removes a replica. The file follows with the next `add`.
   func remove(_ partition: TopicPartition) { _ = replicas.withLock { $0.remove(partition) } }
 
   /// For each replica, its topic (16 bytes) and partition (i32, big-endian).

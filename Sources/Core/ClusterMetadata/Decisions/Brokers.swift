@@ -27,6 +27,7 @@ extension Draft {
           field: "broker_id")
       }
     }
+    try checkOwnFolders(asked)
     let older = request.olderFolders(than: image.broker(asked.id)?.registration)
     var registration = asked.with(epoch: BrokerEpoch(image.endOffset.rawValue))
     registration.absentFolders = absentFolders(in: asked)
@@ -38,6 +39,18 @@ extension Draft {
     }
     return .init(
       epoch: registration.epoch, cluster: cluster, olderFolders: older, absentFolders: missedFolders(of: asked.id))
+  }
+
+  /// Refuses a disk folder with another broker's replicas. This one would take them for leftovers, and delete them.
+  private func checkOwnFolders(_ asked: BrokerRegistration) throws(Refusal) {
+    for other in image.brokers where other.id != asked.id {
+      let held = counts.load(of: other).replicasPerFolder
+      guard let folder = asked.folders.first(where: { held[$0, default: 0] > 0 }) else { continue }
+      throw Refusal(
+        .invalidRequest,
+        "the disk folder \(folder) holds replicas of broker \(other.id), not \(asked.id): run it with node.id \(other.id), or remove it from data.folders",
+        field: "folder_ids")
+    }
   }
 
   /// Updates a partition after its broker has registered again. The replica may have lost records: because the broker

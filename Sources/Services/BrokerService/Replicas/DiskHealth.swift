@@ -46,10 +46,12 @@ final class DiskHealth: Sendable {
       return Self.wire(replica.place, log.lastEpoch, log.logEndOffset, .zero)
     }
     state.withLock { $0.unsynced = Array(unsynced.prefix(Self.toldMax)) }
+    // With copies in several folders, only the metadata can tell which one counts.
+    let sound = Set(found.lazy.filter { (try? $0.outcome.get()) != nil }.map(\.place))
     for replica in found {
       guard case .failure(let failure) = replica.outcome else { continue }
       if case .disk = failure { failed(replica.folder, failure) }
-      if case .damaged = failure {
+      if failure.reason == .dataCorrupt, !sound.contains(replica.place) {
         damaged(
           replica.place,
           Damage(

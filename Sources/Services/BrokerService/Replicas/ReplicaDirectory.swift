@@ -116,6 +116,10 @@ final class ReplicaDirectory {
       for folder in folders.all where !folder.hasReserve || health.fullFolders.contains(folder.id) {
         lookForRoom(in: folder)
       }
+      for folder in folders.all where folder.hasUnnotedRemovals && health.problem(of: folder.id) == nil && !isClosed {
+        // After a failure, the next turn tries again.
+        workers.run(loop, { try? folder.noteRemoved() }, completion: { _ in })
+      }
     }
   }
 
@@ -223,6 +227,7 @@ final class ReplicaDirectory {
       return opened(
         place, .failure(.damaged(file: "\(folder.path)/\(place)", position: 0, finding: "the replica is missing")))
     }
+    if folder.hasHeld(place) { logger.error("replica is missing, and begins empty", ["partition": "\(place)"]) }
     open(place, in: folder, LogConfiguration(assignment.configuration))
   }
 
@@ -277,7 +282,7 @@ final class ReplicaDirectory {
       if case .diskFull = failure { health.full(entry.folder, failure) }
       if failure.isPassing { return retry(place) }
       if case .disk = failure { return health.failed(entry.folder, failure) }
-      guard case .damaged = failure else { return }
+      guard failure.reason == .dataCorrupt else { return }
       health.damaged(
         place,
         DiskHealth.Damage(
@@ -361,6 +366,7 @@ final class ReplicaDirectory {
         fail(place, failure.refusal("partition \(place)"))
         if failure.isPassing { return retry(place) }
         if case .disk = failure { health.failed(folder.id, failure) }
+        if assignment.state.folder(on: id) ?? folder.id != folder.id { assign(assignment) }
       }
     }
   }
