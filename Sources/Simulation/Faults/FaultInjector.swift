@@ -249,7 +249,10 @@ final class FaultInjector {
     else { return nil }
     let minimum = chance.chance(0.5) && cluster.mayRelyOnOne(topic) ? 1 : 2
     let change = AlterTopics.Change(topic: .id(topic.id), set: ["min.insync.replicas": "\(minimum)"])
-    coordinator.request(.alterTopics(AlterTopics(changes: [change]))) { _ in }
+    coordinator.pendingMinimumsCount += 1
+    coordinator.request(.alterTopics(AlterTopics(changes: [change]))) { [weak coordinator] _ in
+      coordinator?.pendingMinimumsCount -= 1
+    }
     return "\(topic.name) needs \(minimum) replicas in sync"
   }
 

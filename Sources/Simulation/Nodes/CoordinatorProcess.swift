@@ -62,6 +62,8 @@ final class CoordinatorProcess: Process {
   }
 
   var image: MetadataImage { metadata.committed }
+  /// The number of changes of `min.insync.replicas` that have been decided, but are not in `image` yet.
+  var pendingMinimumsCount = 0
 
   func request(_ request: MetadataRequest, _ reply: @escaping (Result<MetadataReply, Refusal>) -> Void) {
     nextToken += 1
