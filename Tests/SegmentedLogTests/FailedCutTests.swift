@@ -111,6 +111,40 @@ struct FailedCutTests {
     #expect(host.log.logEndOffset == Offset(2))
   }
 
+  /// How the segment of a cut leaves the log.
+  enum Removal: CaseIterable {
+    case deletion
+    case deletionAfterRoll
+    case retention
+  }
+
+  @Test("a full disk holds up a cut whose segment is deleted meanwhile", arguments: Removal.allCases, 1...9)
+  func cutInRemovedSegment(removal: Removal, end: Int64) throws {
+    let host = try SimulatedHost(LogConfiguration(segmentBytesMax: 1000, retentionAge: .seconds(1)))
+    for _ in 0..<10 { try host.append(batch(bytes: 200)) }
+    try host.perform()
+    let (end, later) = (Offset(end), Timestamp(host.now.rawValue + 5000))
+    let point = try host.log.cutLookUp(to: end).perform(on: host.disk)
+    host.ask { log, effects in
+      log.truncate(to: point, into: &effects)
+      if removal == .retention { return log.applyRetention(now: later, highWatermark: end, into: &effects) }
+      if removal == .deletionAfterRoll { log.closeSegment(log.end.segment, now: later, into: &effects) }
+      log.deleteRecords(before: end, now: later, into: &effects)
+    }
+    host.disk.bytesMax = 0
+    try host.perform()
+    #expect(host.log.wantsMending)
+    host.disk.bytesMax = .max
+    host.ask { log, effects in log.mend(into: &effects) }
+    try host.perform()
+    let appended = try host.append(batch(), epoch: 1)
+    try host.perform()
+    #expect(host.disk.files.keys.count { $0.hasSuffix(".log") } == 1)
+    try host.reopen()
+    #expect(host.log.logStartOffset == end)
+    #expect(try host.readBatches() == [appended.bytes])
+  }
+
   @Test(
     "whatever is cut, and whichever sync fails when, every start opens the log and finds all that was synced",
     arguments: seeds([164, 365, 469, 562, 910, 915], 100))

@@ -41,19 +41,18 @@ extension SegmentedLog {
       return
     }
     isRemovalPutOff = !unremoved.isEmpty
+    if let first = segments.first, first.base > writtenEnd.segment.base {
+      // Everything written has been deleted, but the manifest does not say so yet. The log restarts at its first
+      // remaining segment. That replaces an unwritten cut, whose segment is gone.
+      let place = LogPosition(offset: first.base, segment: first.id, position: 0)
+      unwrittenCut = UnwrittenCut(
+        point: CutPoint(place: place, newest: nil, offsetIndexBytes: 0, timeIndexBytes: 0), isNewSegment: true,
+        dropped: unremoved + (unwrittenCut?.dropped ?? []).filter { $0 != first.id },
+        isRestart: unwrittenCut?.isRestart ?? false)
+    }
     if let unwrittenCut {
       // The manifest on disk still names the dropped segments, so they must not be removed before it is replaced.
       cut(to: unwrittenCut.point)
-      state = .stalled(failure)
-      return
-    }
-    if let first = segments.first, first.base > writtenEnd.segment.base {
-      // Everything written has been deleted, but the manifest does not say so yet. The log restarts at its first
-      // remaining segment.
-      let place = LogPosition(offset: first.base, segment: first.id, position: 0)
-      let point = CutPoint(place: place, newest: nil, offsetIndexBytes: 0, timeIndexBytes: 0)
-      cut(to: point)
-      unwrittenCut = UnwrittenCut(point: point, isNewSegment: true, dropped: unremoved, isRestart: false)
       state = .stalled(failure)
       return
     }

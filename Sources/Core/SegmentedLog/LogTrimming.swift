@@ -8,8 +8,7 @@ extension SegmentedLog {
   public mutating func deleteRecords(before offset: Offset, now: Timestamp, into effects: inout [LogEffect]) {
     precondition(state == .open && offset <= end.offset, "a log cannot start behind its end")
     guard offset > max(checkpoint.logStartOffset, startRequested) else { return }
-    // A cut that is not on disk yet may have to be repeated, and needs its segment.
-    if offset == end.offset, end.position > 0, unwrittenCut == nil { roll(now: now, into: &effects) }
+    if offset == end.offset, end.position > 0 { roll(now: now, into: &effects) }
     logStartOffset = max(logStartOffset, offset)
     removeSegmentsBeforeStart(into: &effects)
   }

@@ -291,7 +291,7 @@ final class BrokerLane {
   /// Gives up the replicas in folders that have failed.
   func leaveFailedFolders() {
     for partition in partitions.values {
-      if let refusal = health.failure(of: partition.folder) { partition.folderFailed(refusal) }
+      if let refusal = health.failure(of: partition.folder) { partition.takeOutOfService(refusal) }
     }
   }
 

@@ -481,7 +481,7 @@ final class LocalPartition {
   func misplaced(_ refusal: Refusal, in partition: PartitionState) {
     assignedEpoch = partition.leaderEpoch
     reportDamage(refusal)
-    if !partition.members.contains(state.broker) { folderFailed(refusal) }
+    if !partition.members.contains(state.broker) { takeOutOfService(refusal) }
   }
 
   /// The bounds for reading from `offset`.
@@ -533,8 +533,8 @@ final class LocalPartition {
     return failure.refusal(state.name)
   }
 
-  /// Called when the disk folder has failed: nothing in it can be used any more.
-  func folderFailed(_ refusal: Refusal) {
+  /// Gives up the log for a cause outside it, such as a failed disk folder, unless it has failed already.
+  func takeOutOfService(_ refusal: Refusal) {
     if case .failed = state.role { return }
     fail(refusal)
   }
