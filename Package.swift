@@ -50,10 +50,11 @@ let core: [Target] = [
   target("SegmentedLog", in: "Core", ["Model", "RecordBatch"]),
   target("Partition", in: "Core", ["Model", "RecordBatch", "SegmentedLog"]),
   target("ClusterMetadata", in: "Core", ["Model"]),
+  target("ReplicaRoster", in: "Core", ["Model", "SegmentedLog", "Partition", "ClusterMetadata"]),
   target("Group", in: "Core", ["Model"]),
   .target(
     name: "Simulation",
-    dependencies: ["Model", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "Group"],
+    dependencies: ["Model", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "ReplicaRoster", "Group"],
     path: "Sources/Simulation", swiftSettings: swiftSettings),
 ]
 
@@ -90,7 +91,8 @@ let services: [Target] = [
   target(
     "BrokerService", in: "Services",
     [
-      "Model", "Bytes", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "Messages", "Runtime",
+      "Model", "Bytes", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "ReplicaRoster", "Messages",
+      "Runtime",
       "Transport", "DiskIO", "Compression", "Observability", "Node",
     ]),
   target(

@@ -6,6 +6,7 @@ internal import Messages
 internal import Model
 public import Node
 internal import Observability
+internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
 internal import Synchronization
@@ -148,7 +149,7 @@ public final class BrokerNode: NodeService {
       granted: { [folders, directory, producerIDs] grant in
         try folders.bind(to: grant.cluster)
         producerIDs.registered(grant.epoch)
-        directory.execute { $0.registered(BrokerEpoch(grant.epoch)) }
+        directory.execute { $0.handle(.registered(BrokerEpoch(grant.epoch))) }
       },
       activityChanged: { environment.health.setAll(serving: $0) })
     let replica = MetadataReplica(view: environment.view, coordinators: coordinators, logger: environment.logger)
@@ -174,7 +175,7 @@ public final class BrokerNode: NodeService {
     directory.execute { [progress, index = lanes.all.count] directory in
       directory.onApplied = { if progress.note(index, $0) { membership.sendHeartbeatSoon() } }
     }
-    environment.view.observe(on: directory.loop) { [directory] in directory.value.follow($0) }
+    environment.view.observe(on: directory.loop) { [directory] in directory.value.handle(.metadataChanged($0)) }
     health.onChange { [lanes, directory] in
       for lane in lanes.all { lane.execute { $0.leaveFailedFolders() } }
       directory.enqueue { $0.mendDamagedSoon() }

@@ -91,6 +91,13 @@ final class SimulatedCluster {
     }
   }
 
+  /// Restarts a broker with the disks that it lacks, if any.
+  func mountAll(of machine: BrokerProcess.Machine) {
+    for folder in machine.folders { folder.isMounted = true }
+    guard let process = broker(machine), process.directory.folders.count < machine.folders.count else { return }
+    crash(machine, withPower: false, startAfter: world.milliseconds(20...500))
+  }
+
   /// True if a broker's replica may be destroyed without losing acknowledged records: every other member of the
   /// partition holds them all. A member that does not may be damaged without the coordinator's knowledge, and must not
   /// be the only one left. Where one replica in sync is enough, the coordinator may rely on this one alone at any time.
@@ -103,6 +110,15 @@ final class SimulatedCluster {
     let outside = state.replicas.map(\.broker).filter { $0 != broker && !others.contains($0) }
     return !others.isEmpty && state.damaged.isEmpty && others.allSatisfy { holdsAll(place, $0) }
       && outside.allSatisfy { hasSoundDisk(place, $0) }
+  }
+
+  /// True if no replica of the partition has been destroyed, even on brokers that are down. The coordinator gives up a
+  /// replica whose disk is absent as soon as another one leads.
+  func isIntact(_ place: TopicPartition) -> Bool {
+    guard let state = coordinator?.image.partition(place) else { return false }
+    return machines.filter { state.hasReplica(on: $0.id) }.allSatisfy { machine in
+      machine.folders.first { $0.id == state.folder(on: machine.id) }?.disks[place]?.isSpoiled == false
+    }
   }
 
   /// True if every in-sync replica of the topic holds all acknowledged records, so that each could go on alone.
@@ -147,6 +163,7 @@ final class SimulatedCluster {
         disk.bytesMax = .max
         disk.failingSync = nil
       }
+      mountAll(of: machine)
       machine.slowness = 1
       broker(machine)?.setSlowness(1)
       if let process = broker(machine) { world.wake(process) }

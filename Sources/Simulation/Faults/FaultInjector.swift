@@ -64,6 +64,8 @@ final class FaultInjector {
       return "a sync of \(name) will fail"
     case .flip: return flip(machine, &chance)
     case .disk: return replaceDisk(machine, &chance)
+    case .unmount: return unmount(machine, &chance)
+    case .vanish: return removeReplica(machine, &chance)
     case .swap: return crashAtSwap(machine, &chance)
     case .skew:
       world.haveClocksGoneWrong = true
@@ -71,6 +73,7 @@ final class FaultInjector {
       return "the clock of \(name) is off by \(machine.clockSkew) ms"
     case .drain: return drain(machine, &chance)
     case .reassign: return reassign(&chance)
+    case .bounce: return bounce(machine, &chance)
     case .minimum: return changeMinimum(&chance)
     case .add:
       guard cluster.machines.count < brokersMax else { return nil }
@@ -214,12 +217,40 @@ final class FaultInjector {
   }
 
   private func replaceDisk(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
-    guard machine.disks.keys.sorted().allSatisfy({ cluster.mayLose($0, on: machine.id) }) else { return nil }
+    guard let folder = machine.folders.randomElement(using: &chance),
+      folder.disks.keys.allSatisfy({ cluster.mayLose($0, on: machine.id) })
+    else { return nil }
+    let words = kill(machine, &chance)
+    machine.replace(folder)
+    return "\(words), and its disk \(folder.id) is replaced"
+  }
+
+  private func unmount(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
+    guard machine.folders.count(where: \.isMounted) > 1, let folder = machine.folders.randomElement(using: &chance),
+      folder.disks.keys.allSatisfy(cluster.isIntact)
+    else { return nil }
+    let words = kill(machine, &chance)
+    folder.isMounted = false
+    let duration = chance.milliseconds(1500...9000)
+    world.after(duration, nil) { [unowned cluster] in cluster.mountAll(of: machine) }
+    return "\(words), and lacks its disk \(folder.id) for \(duration)"
+  }
+
+  private func removeReplica(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
+    guard let folder = machine.folders.randomElement(using: &chance),
+      let (place, _) = folder.sortedDisks.randomElement(using: &chance), cluster.mayLose(place, on: machine.id)
+    else { return nil }
+    let words = kill(machine, &chance)
+    folder.disks[place] = nil
+    return "\(words), and its files of \(place) vanish"
+  }
+
+  /// Kills a broker at once, for a short time.
+  private func kill(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String {
     let startAfter = chance.milliseconds(20...1500)
     let noticedAfter = chance.chance(0.7) ? chance.milliseconds(1...100) : nil
     cluster.crash(machine, withPower: false, noticedAfter: noticedAfter, startAfter: startAfter)
-    machine.replaceDisk()
-    return "the disk of broker \(machine.id) is replaced, it is down for \(startAfter)"
+    return "broker \(machine.id) is killed for \(startAfter)"
   }
 
   private func drain(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
@@ -237,10 +268,30 @@ final class FaultInjector {
     else { return nil }
     let isEnding = chance.chance(0.2)
     let brokers = cluster.machines.map(\.id).shuffled(using: &chance).prefix(state.replicas.count)
-    let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
-    let move = ReassignPartitions.Move(target, to: isEnding ? [] : Array(brokers))
-    coordinator.request(.reassignPartitions(ReassignPartitions(moves: [move]))) { _ in }
+    move(place, to: isEnding ? [] : Array(brokers))
     return isEnding ? "the move of \(place) is ended" : "\(place) is moved to \(Array(brokers))"
+  }
+
+  /// Has a broker learn of two moves at once, so that its replica seems to stay.
+  private func bounce(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
+    guard let (place, state) = cluster.coordinator?.image.partitions(on: machine.id).randomElement(using: &chance),
+      let other = cluster.machines.filter({ !state.hasReplica(on: $0.id) }).randomElement(using: &chance)
+    else { return nil }
+    let brokers = state.replicas.map(\.broker).filter { !state.adding.contains($0) }
+    let duration = chance.milliseconds(300...3000)
+    world.network.cut(from: .coordinator, to: .broker(machine.id))
+    move(place, to: brokers.map { $0 == machine.id ? other.id : $0 })
+    world.after(duration, nil) { [unowned self] in
+      guard !isOver else { return }
+      move(place, to: brokers)
+      world.network.mend(from: .coordinator, to: .broker(machine.id))
+    }
+    return "\(place) leaves broker \(machine.id) for \(duration), which does not hear of it"
+  }
+
+  private func move(_ place: TopicPartition, to brokers: [BrokerID]) {
+    let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
+    cluster.coordinator?.request(.reassignPartitions(ReassignPartitions(moves: [.init(target, to: brokers)]))) { _ in }
   }
 
   private func changeMinimum(_ chance: inout Seeded) -> String? {

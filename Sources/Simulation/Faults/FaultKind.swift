@@ -32,6 +32,10 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case flip
   /// A broker's disk is replaced by an empty one while the broker is down.
   case disk
+  /// A broker restarts without one of its disks, and later with it.
+  case unmount
+  /// A replica's files vanish while its broker is down.
+  case vanish
   /// A broker dies while it replaces a segment with its cleaned version.
   case swap
   /// A broker's clock jumps.
@@ -40,6 +44,8 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case drain
   /// A partition is moved to other brokers, or its move is cancelled.
   case reassign
+  /// A partition is moved away from a broker that is cut off, and back to it.
+  case bounce
   /// A topic's `min.insync.replicas` is raised or lowered.
   case minimum
   /// A broker is added.
@@ -71,10 +77,13 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .sync: "a sync fails"
     case .flip: "a bit flips on a disk: in record batches, in an index, or in the manifest of a log"
     case .disk: "a broker's disk is replaced by an empty one while the broker is down"
+    case .unmount: "a broker restarts without one of its disks, and later with it"
+    case .vanish: "a replica's files vanish while its broker is down"
     case .swap: "a broker dies while replacing segments with a cleaned one"
     case .skew: "a broker's clock is wrong"
     case .drain: "a broker is drained, and draining is cancelled later"
     case .reassign: "a partition is moved to other brokers, or its move is cancelled"
+    case .bounce: "a partition is moved away from a broker that is cut off, and back to it"
     case .minimum: "a topic's min.insync.replicas is changed"
     case .add: "a broker is added"
     case .loss: "messages are lost throughout the run"
@@ -93,7 +102,8 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .cut: 5
     case .flip, .pause: 4
     case .coordinator, .full, .oneway, .slow: 3
-    case .group, .member, .sync, .swap, .skew, .disk, .drain, .reassign, .minimum, .restart: 2
+    case .group, .member, .sync, .swap, .skew, .disk, .unmount, .vanish, .drain, .reassign, .bounce, .minimum, .restart:
+      2
     case .add: 1
     case .loss, .duplicate, .delay, .reorder: 0
     }

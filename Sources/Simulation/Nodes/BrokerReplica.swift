@@ -2,6 +2,7 @@ import ClusterMetadata
 import Model
 import Partition
 import RecordBatch
+import ReplicaRoster
 import SegmentedLog
 
 /// A replica on a broker: performs the decisions of `Partition` with a simulated log and simulated messages.
@@ -20,6 +21,8 @@ final class BrokerReplica {
   }
 
   let place: TopicPartition
+  let folder: UUID128
+  private var assignment: ReplicaAssignment
   let storage: SimulatedLog
   private(set) var partition: Partition
   private unowned let broker: BrokerProcess
@@ -34,16 +37,21 @@ final class BrokerReplica {
   /// The end of the log prefix that has been compared with the acknowledged records.
   private var comparedTo: Offset
   /// The lowest writer number that is not fenced, as far as this replica knows.
-  var knownFence: Int64?
+  private var knownFence: Int64?
 
-  init(_ place: TopicPartition, topic: Topic, on broker: BrokerProcess, storage: SimulatedLog, in world: World) {
-    self.place = place
+  init(
+    _ assignment: ReplicaAssignment, folder: UUID128, on broker: BrokerProcess, storage: SimulatedLog, in world: World
+  ) {
+    place = assignment.place
+    self.assignment = assignment
+    self.folder = folder
     self.broker = broker
     self.world = world
     self.storage = storage
     partition = Partition(
-      id: place, topic: topic.name, broker: broker.id, configuration: topic.configuration, log: storage.log.ends)
-    world.cleaningChecker.watch(place, topic.configuration)
+      id: place, topic: assignment.topic, broker: broker.id, configuration: assignment.configuration,
+      log: storage.log.ends)
+    world.cleaningChecker.watch(place, assignment.configuration)
     lastHeard = world.now
     comparedTo = storage.log.logStartOffset
     storage.onGivenUp = { [unowned self] in self.world.checker.gaveUp(self.place, $0) }
@@ -53,15 +61,13 @@ final class BrokerReplica {
 
   // MARK: What happens to it
 
-  func assign(_ state: PartitionState, _ configuration: TopicConfiguration, as epoch: BrokerEpoch) {
+  func assign(_ assignment: ReplicaAssignment) {
+    self.assignment = assignment
+    world.trace(place, "broker \(broker.id) learns \(describe(assignment.state))")
+    fenceWriters()
     let wasLeader = partition.leaderEpoch
-    if partition.configuration != configuration { handle(.configurationChanged(configuration)) }
-    handle(
-      .roleAssigned(
-        PartitionAssignment(
-          leader: state.leader, leaderEpoch: state.leaderEpoch, partitionEpoch: state.epoch,
-          replicas: state.replicas.map(\.broker), isr: state.isr,
-          replicationFactor: state.replicationFactor), as: epoch))
+    if partition.configuration != assignment.configuration { handle(.configurationChanged(assignment.configuration)) }
+    handle(.roleAssigned(assignment.partition, as: assignment.registration))
     guard partition.leaderEpoch != wasLeader else { return }
     broker.drop(place)
     if let epoch = partition.leaderEpoch {
@@ -70,14 +76,21 @@ final class BrokerReplica {
     }
   }
 
+  /// Tells the replica of a group shard which writers are fenced.
+  func fenceWriters() {
+    guard let least = broker.image.writerEpochMin(of: place), knownFence != least else { return }
+    knownFence = least
+    handle(.writersFenced(below: least))
+  }
+
   /// Gives up leading or following.
   func resign() {
-    guard let epoch = partition.leaderEpoch else { return }
+    guard let epoch = partition.knownEpoch else { return }
     handle(
       .roleAssigned(
         PartitionAssignment(
           leader: nil, leaderEpoch: epoch, partitionEpoch: partition.partitionEpoch ?? .zero, replicas: [], isr: []),
-        as: BrokerEpoch(-1)))
+        as: partition.own.epoch))
   }
 
   func produce(
@@ -138,7 +151,29 @@ final class BrokerReplica {
     guard case .damaged = failure, storage.disk.isSpoiled else {
       return world.violate("LogsAgree", place, "broker \(broker.id) cannot read its log: \(failure)")
     }
-    broker.noteDamage(of: place)
+    reportDamage(failure.refusal(partition.name))
+  }
+
+  private func reportDamage(_ refusal: Refusal) {
+    let epoch = assignment.state.leaderEpoch
+    let reach = LogReach(lastEpoch: storage.log.epochs.latest, endOffset: storage.log.logEndOffset)
+    let isCredible = reach.lastEpoch.map { $0 <= epoch } ?? false
+    let damage = ReplicaDamage(
+      refusal, end: isCredible ? reach : .nothing, leaderEpoch: epoch, registration: partition.own.epoch)
+    broker.directory.report(damage, of: place)
+  }
+
+  /// Asks for a log in the wrong folder to be replaced.
+  func misplaced(_ refusal: Refusal, _ assignment: ReplicaAssignment) {
+    world.count(.replicasMisplaced)
+    self.assignment = assignment
+    reportDamage(refusal)
+    if !assignment.state.members.contains(broker.id) { takeOutOfService(refusal) }
+  }
+
+  func takeOutOfService(_ refusal: Refusal) {
+    if case .failed = partition.role { return }
+    handle(.logFailed(refusal))
   }
 
   func tick() {
@@ -220,9 +255,8 @@ final class BrokerReplica {
     if storage.log.state.isLasting {
       handle(.appendsGivenUp(refusal, storage.log.ends))
     } else {
-      world.count(.logsFailed)
       handle(.logFailed(refusal))
-      broker.onLogFailed?()
+      broker.directory.failed(folder)
     }
   }
 

@@ -20,6 +20,7 @@ public enum Happening: String, CaseIterable, Sendable {
   case damagesScrubbed = "damages found by reading through"
   case damagesFound = "damaged replicas found"
   case replicasMended = "damaged replicas begun anew"
+  case replicasMisplaced = "replicas in the wrong folder"
   case unsyncedLosses = "losses of unsynced bytes"
   case sectorsTorn = "sectors torn"
   case tailsCut = "tails cut at recovery"

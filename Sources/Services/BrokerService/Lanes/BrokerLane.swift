@@ -4,6 +4,7 @@ internal import DiskIO
 internal import Model
 internal import Observability
 internal import Partition
+internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
 internal import Transport

@@ -5,6 +5,7 @@ internal import Model
 internal import Observability
 internal import Partition
 internal import RecordBatch
+internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
 
@@ -271,11 +272,7 @@ final class LocalPartition {
   /// Reports the replica as damaged, because its log contradicts itself or the leader's. Wakes waiting callers.
   private func contradicted(_ refusal: Refusal) {
     lane.replication.forget(place)
-    lane.health.damaged(
-      place,
-      DiskHealth.Damage(
-        lastEpoch: nil, endOffset: .zero, leaderEpoch: assignedEpoch, registration: state.own.epoch,
-        refusal: refusal))
+    lane.health.damaged(place, ReplicaDamage(refusal, leaderEpoch: assignedEpoch, registration: state.own.epoch))
     for write in early.takeAll() { refuse(write) }
     wakeAll()
   }
@@ -470,11 +467,9 @@ final class LocalPartition {
   }
 
   private func reportDamage(_ refusal: Refusal) {
+    let end = LogReach(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset)
     lane.health.damaged(
-      place,
-      DiskHealth.Damage(
-        lastEpoch: log.epochs.latest, endOffset: log.logEndOffset, leaderEpoch: assignedEpoch,
-        registration: state.own.epoch, refusal: refusal))
+      place, ReplicaDamage(refusal, end: end, leaderEpoch: assignedEpoch, registration: state.own.epoch))
   }
 
   /// Asks for a log in the wrong folder to be replaced. It goes on only if others already count on it.

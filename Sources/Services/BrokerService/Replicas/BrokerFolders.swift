@@ -3,15 +3,9 @@ internal import DiskIO
 internal import Glibc
 internal import Model
 internal import Observability
+internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
-
-/// A replica found on disk when the broker started, whether it could be opened or not.
-struct FoundReplica: Sendable {
-  let place: TopicPartition
-  let folder: UUID128
-  let outcome: Result<OpenedLog, LogFailure>
-}
 
 /// The broker's disk folders. All methods block, so call them off the event loops.
 struct BrokerFolders: Sendable {
@@ -90,8 +84,8 @@ struct BrokerFolders: Sendable {
   subscript(id: UUID128) -> LogFolder? { all.first { $0.id == id } }
 
   /// Opens all replicas in the folders, several in parallel.
-  func openAll(now: Timestamp, logger: Logger) throws -> [FoundReplica] {
-    var found: [FoundReplica] = []
+  func openAll(now: Timestamp, logger: Logger) throws -> [FoundReplica<OpenedLog>] {
+    var found: [FoundReplica<OpenedLog>] = []
     for folder in all {
       let places = try folder.partitions()
       let outcomes = folder.open(places.map { ($0, LogConfiguration()) }, now: now)

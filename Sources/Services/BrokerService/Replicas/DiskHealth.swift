@@ -1,7 +1,9 @@
+internal import ClusterMetadata
 internal import DiskIO
 internal import Messages
 internal import Model
 internal import Observability
+internal import ReplicaRoster
 internal import SegmentedLog
 internal import Synchronization
 
@@ -10,21 +12,10 @@ internal import Synchronization
 /// Each registration and heartbeat reports it to the coordinator, which moves leadership to other brokers where
 /// possible.
 final class DiskHealth: Sendable {
-  /// Why a replica cannot be used, and what is left of it.
-  struct Damage: Sendable {
-    let lastEpoch: LeaderEpoch?
-    let endOffset: Offset
-    /// The latest leader epoch known when the damage was found.
-    let leaderEpoch: LeaderEpoch
-    /// The registration under which it was found; nil if that was before the first one.
-    let registration: BrokerEpoch?
-    let refusal: Refusal
-  }
-
   private struct State {
     var failed: [UUID128: Refusal] = [:]
     var full: [UUID128: Refusal] = [:]
-    var damaged: [TopicPartition: Damage] = [:]
+    var damaged: [TopicPartition: ReplicaDamage] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
   }
 
@@ -40,25 +31,16 @@ final class DiskHealth: Sendable {
   func onChange(_ body: @escaping @Sendable () -> Void) { changed.withLock { $0 = body } }
 
   /// Notes what was found when the replicas were opened. `hasLostCache` tells the folders whose machine has restarted.
-  func take(_ found: [FoundReplica], hasLostCache: (UUID128) -> Bool) {
+  func take(_ found: [FoundReplica<OpenedLog>], hasLostCache: (UUID128) -> Bool) {
     let unsynced = found.compactMap { replica -> NewswireInternalV1.DamagedLog? in
       guard case .success(let log) = replica.outcome, hasLostCache(replica.folder) else { return nil }
       return Self.wire(replica.place, log.lastEpoch, log.logEndOffset, .zero)
     }
     state.withLock { $0.unsynced = Array(unsynced.prefix(Self.toldMax)) }
-    // With copies in several folders, only the metadata can tell which one counts.
-    let sound = Set(found.lazy.filter { (try? $0.outcome.get()) != nil }.map(\.place))
     for replica in found {
-      guard case .failure(let failure) = replica.outcome else { continue }
-      if case .disk = failure { failed(replica.folder, failure) }
-      if failure.reason == .dataCorrupt, !sound.contains(replica.place) {
-        damaged(
-          replica.place,
-          Damage(
-            lastEpoch: nil, endOffset: .zero, leaderEpoch: .zero, registration: nil,
-            refusal: failure.refusal("partition \(replica.place)")))
-      }
+      if case .failure(let failure) = replica.outcome, case .disk = failure { failed(replica.folder, failure) }
     }
+    for (place, damage) in FoundReplica.damages(among: found) { damaged(place, damage) }
   }
 
   // MARK: Folders
@@ -110,7 +92,7 @@ final class DiskHealth: Sendable {
 
   /// Marks a replica as damaged. Once it is neither in sync nor eligible to lead, it is replaced by a copy of the
   /// leader's.
-  func damaged(_ place: TopicPartition, _ damage: Damage) {
+  func damaged(_ place: TopicPartition, _ damage: ReplicaDamage) {
     let isNew = state.withLock { state in
       defer { state.damaged[place] = state.damaged[place] ?? damage }
       return state.damaged[place] == nil
@@ -124,7 +106,7 @@ final class DiskHealth: Sendable {
   func forget(_ place: TopicPartition) { _ = state.withLock { $0.damaged.removeValue(forKey: place) } }
 
   /// The damage of a replica; nil if there is none.
-  func damage(of place: TopicPartition) -> Damage? { state.withLock { $0.damaged[place] } }
+  func damage(of place: TopicPartition) -> ReplicaDamage? { state.withLock { $0.damaged[place] } }
 
   /// The damaged replicas.
   var damagedPlaces: [TopicPartition] { state.withLock { $0.damaged.keys.sorted() } }
@@ -132,7 +114,7 @@ final class DiskHealth: Sendable {
   /// The damaged replicas to report to the coordinator.
   var damagedLogs: [NewswireInternalV1.DamagedLog] {
     state.withLock { $0.damaged }.sorted { $0.key < $1.key }.prefix(Self.toldMax).map { place, damage in
-      Self.wire(place, damage.lastEpoch, damage.endOffset, damage.leaderEpoch)
+      Self.wire(place, damage.found.end.lastEpoch, damage.found.end.endOffset, damage.found.leaderEpoch)
     }
   }
 

@@ -1,0 +1,59 @@
+public import Model
+public import SegmentedLog
+
+/// A replica found on disk when the broker started, whether it could be opened or not.
+public struct FoundReplica<Log> {
+  /// The partition.
+  public let place: TopicPartition
+  /// The disk folder that holds it.
+  public let folder: UUID128
+  /// Its log, or why that could not be opened.
+  public let outcome: Result<Log, LogFailure>
+
+  /// Creates a finding.
+  public init(place: TopicPartition, folder: UUID128, outcome: Result<Log, LogFailure>) {
+    self.place = place
+    self.folder = folder
+    self.outcome = outcome
+  }
+
+  /// The damage to report with the registration. With a sound copy in another folder, only the metadata can tell which
+  /// one counts.
+  public static func damages(among found: [FoundReplica]) -> [(place: TopicPartition, damage: ReplicaDamage)] {
+    let sound = Set(found.lazy.filter { (try? $0.outcome.get()) != nil }.map(\.place))
+    return found.compactMap { replica in
+      guard case .failure(let failure) = replica.outcome, failure.reason == .dataCorrupt, !sound.contains(replica.place)
+      else { return nil }
+      let refusal = failure.refusal("partition \(replica.place)")
+      return (replica.place, ReplicaDamage(refusal, leaderEpoch: .zero, registration: nil))
+    }
+  }
+}
+
+extension FoundReplica: Sendable where Log: Sendable {}
+
+/// The replicas found at the start that the metadata has not placed yet.
+struct UnplacedReplicas<Log> {
+  private var firsts: [TopicPartition: FoundReplica<Log>]
+  /// Further copies of the same replicas in other folders.
+  private var copies: [FoundReplica<Log>] = []
+
+  init(_ found: [FoundReplica<Log>]) {
+    firsts = Dictionary(minimumCapacity: found.count)
+    for replica in found {
+      if firsts[replica.place] == nil { firsts[replica.place] = replica } else { copies.append(replica) }
+    }
+  }
+
+  var places: some Sequence<TopicPartition> { firsts.keys }
+
+  /// Removes and returns all copies of a replica.
+  mutating func take(_ place: TopicPartition) -> [FoundReplica<Log>] {
+    guard let first = firsts.removeValue(forKey: place) else { return [] }
+    // Free the dictionary's storage once it is empty.
+    if firsts.isEmpty { firsts = [:] }
+    let others = copies.filter { $0.place == place }
+    if !others.isEmpty { copies.removeAll { $0.place == place } }
+    return [first] + others
+  }
+}

@@ -1,0 +1,269 @@
+internal import ClusterMetadata
+public import Model
+internal import SegmentedLog
+
+/// Decides which logs a broker opens, creates, replaces and deletes, so that its replicas match the metadata. `Log` is an
+/// opened log, which is only passed on.
+///
+/// An empty or outdated log must never stand in for one that others count on.
+///
+/// Metadata is applied only if it contains the current registration of this process. Older metadata may name this
+/// broker as leader in an epoch that an earlier process has used.
+public struct ReplicaRoster<Log> {
+  private let id: BrokerID
+  private let folders: [UUID128]
+  private var registration: BrokerEpoch?
+  private var latest = MetadataImage()
+  /// The metadata last applied. Kept across registrations until there is newer metadata to apply.
+  private var told: (image: MetadataImage, registration: BrokerEpoch)?
+  private var entries: [TopicPartition: Entry] = [:]
+  private var unplaced: UnplacedReplicas<Log>
+  /// The effects of the current event.
+  private var effects: [Effect] = []
+
+  /// Creates the roster of a process that has started with these disk folders, and found these replicas in them.
+  public init(broker: BrokerID, folders: [UUID128], found: [FoundReplica<Log>]) {
+    id = broker
+    self.folders = folders
+    unplaced = UnplacedReplicas(found)
+  }
+
+  /// The number of replicas, including those that are coming or going.
+  public var count: Int { entries.count }
+
+  /// Handles an event, and returns what to do.
+  public mutating func handle(_ event: Event, _ disks: any DiskKnowledge) -> [Effect] {
+    switch event {
+    case .registered(let epoch): registered(epoch, disks)
+    case .metadataChanged(let image): follow(image, disks)
+    case .damageNoted(let place): if canBeginAnew(place, after: disks.damage(of: place)) { mend(place) }
+    case .opened(let place, let outcome): opened(place, outcome, disks)
+    case .quarantined(let place, let outcome): quarantined(place, outcome, disks)
+    case .removed(let place, let folder): removed(place, from: folder, disks)
+    case .retryDue(let place): retry(place, disks)
+    }
+    defer { effects = [] }
+    return effects
+  }
+
+  // MARK: Metadata
+
+  /// The metadata that the replicas follow; nil until there is some for the current registration.
+  private var applied: MetadataImage? { told?.registration == registration ? told?.image : nil }
+
+  private mutating func registered(_ epoch: BrokerEpoch, _ disks: any DiskKnowledge) {
+    guard registration != epoch else { return }
+    registration = epoch
+    effects.append(.resignAll)
+    follow(latest, disks)
+  }
+
+  private mutating func follow(_ image: MetadataImage, _ disks: any DiskKnowledge) {
+    latest = image
+    guard let registration, image.broker(id)?.epoch == registration else { return }
+    let before = applied
+    told = (image, registration)
+    for topic in image.topics(limit: .max) {
+      let old = before?.topic(topic.id)
+      guard old != topic else { continue }
+      let hasSameSettings = old?.configuration == topic.configuration
+      for (place, state) in image.partitions(of: topic) where !hasSameSettings || old?[place.partition] != state {
+        if state.hasReplica(on: id) { assign(place, disks) } else { discard(place) }
+      }
+    }
+    let isOrphan = { (place: TopicPartition) in image.topic(place.topic) == nil }
+    for place in (entries.keys.filter(isOrphan) + unplaced.places.filter(isOrphan)).sorted() { discard(place) }
+    effects.append(.applied(image))
+  }
+
+  /// The assignment of a replica in the metadata last applied.
+  private func assignment(of place: TopicPartition) -> ReplicaAssignment? {
+    guard let told, let topic = told.image.topic(place.topic), let state = topic[place.partition] else { return nil }
+    return ReplicaAssignment(
+      place: place, topic: topic.name, configuration: topic.configuration, state: state,
+      registration: told.registration, folder: state.folder(on: id))
+  }
+
+  // MARK: Replicas come
+
+  private mutating func assign(_ place: TopicPartition, _ disks: any DiskKnowledge) {
+    guard let assignment = assignment(of: place) else { return }
+    guard let entry = entries[place] else { return add(assignment, disks) }
+    if entry.stage == .failed, !assignment.belongs(in: entry.folder) {
+      // The replica's folder is absent, and it begins anew in another one.
+      effects.append(.forgetDamage(place))
+      return add(assignment, disks)
+    }
+    if canBeginAnew(place, after: disks.damage(of: place)) { return mend(place) }
+    guard entry.stage == .serving else { return }
+    noteIfMisplaced(assignment, in: entry.folder)
+    effects.append(.update(assignment))
+  }
+
+  /// Has a replica begin anew if it is not in the folder that the metadata names, whose failure or loss alone would
+  /// count. It has left this broker and returned between two images.
+  private mutating func noteIfMisplaced(_ assignment: ReplicaAssignment, in folder: UUID128) {
+    guard let wanted = assignment.folder, wanted != folder else { return }
+    let finding = "partition \(assignment.place) belongs in the disk folder \(wanted), not in \(folder)"
+    effects.append(.noteMisplaced(assignment, Refusal(.dataCorrupt, finding)))
+  }
+
+  private mutating func add(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) {
+    let place = assignment.place
+    let copies = unplaced.take(place)
+    let used =
+      copies.first { assignment.belongs(in: $0.folder) } ?? (mayBeMisplaced(assignment, disks) ? copies.first : nil)
+    // A copy in another folder was replaced while that folder was missing.
+    for copy in copies where copy.folder != used?.folder { effects.append(.putAside(place, folder: copy.folder)) }
+    guard let used else { return create(assignment, disks) }
+    entries[place] = Entry(stage: .opening, folder: used.folder)
+    opened(place, used.outcome, disks)
+  }
+
+  private mutating func create(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) {
+    let place = assignment.place
+    guard let folder = assignment.folder ?? folders.first else { return }
+    entries[place] = Entry(stage: .failed, folder: folder)
+    guard folders.contains(folder) else {
+      let refusal = Refusal(.diskFailed, "the disk folder of partition \(place) is no longer on this broker")
+      return effects.append(.refuse(place, refusal))
+    }
+    if isMissing(assignment, from: folder, disks) {
+      let finding = "the replica is missing from the disk folder \(folder)"
+      return opened(place, .failure(.damaged(file: "\(place)", position: 0, finding: finding)), disks)
+    }
+    if disks.hasHeld(place, in: folder) { effects.append(.reportLoss(place)) }
+    open(assignment, in: folder)
+  }
+
+  /// True if a log is missing that the folder has held, and others count on it.
+  private func isMissing(_ assignment: ReplicaAssignment, from folder: UUID128, _ disks: any DiskKnowledge) -> Bool {
+    disks.hasHeld(assignment.place, in: folder) && assignment.state.members.contains(id)
+      && assignment.state.replicas.count > 1
+  }
+
+  /// True if a copy in another folder is the one that holds the acknowledged records.
+  private func mayBeMisplaced(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) -> Bool {
+    guard let folder = assignment.folder, folders.contains(folder) else { return false }
+    return assignment.state.members.contains(id) && !isMissing(assignment, from: folder, disks)
+  }
+
+  private mutating func open(_ assignment: ReplicaAssignment, in folder: UUID128) {
+    entries[assignment.place] = Entry(stage: .opening, folder: folder)
+    effects.append(.open(assignment, folder: folder))
+  }
+
+  private mutating func opened(_ place: TopicPartition, _ outcome: Result<Log, LogFailure>, _ disks: any DiskKnowledge)
+  {
+    guard let entry = entries[place] else { return }
+    guard entry.stage != .deleting, let assignment = assignment(of: place) else { return delete(place, entry.folder) }
+    switch outcome {
+    case .success(let log):
+      entries[place]?.stage = .serving
+      effects.append(.serve(log, assignment, folder: entry.folder))
+      noteIfMisplaced(assignment, in: entry.folder)
+    case .failure(let failure):
+      fail(place, in: entry.folder, failure)
+      guard failure.reason == .dataCorrupt else { return }
+      let damage = ReplicaDamage(
+        failure.refusal("partition \(place)"), leaderEpoch: assignment.state.leaderEpoch, registration: registration)
+      effects.append(.noteDamage(place, damage))
+      if canBeginAnew(place, after: disks.damage(of: place)) { mend(place) }
+    }
+  }
+
+  private mutating func fail(_ place: TopicPartition, in folder: UUID128, _ failure: LogFailure) {
+    entries[place]?.stage = .failed
+    effects.append(.refuse(place, failure.refusal("partition \(place)")))
+    effects.append(.reportFailure(place, folder: folder, failure))
+    if failure.isPassing { effects.append(.retry(place, after: .seconds(5))) }
+  }
+
+  private mutating func retry(_ place: TopicPartition, _ disks: any DiskKnowledge) {
+    guard let entry = entries[place], entry.stage == .failed, folders.contains(entry.folder),
+      let assignment = assignment(of: place)
+    else { return }
+    if canBeginAnew(place, after: disks.damage(of: place)) { mend(place) } else { open(assignment, in: entry.folder) }
+  }
+
+  // MARK: Replicas are mended
+
+  /// True if the replica is damaged and nobody counts on its old contents any more: it is neither in sync nor eligible
+  /// to lead, and that was decided in a later leader epoch or under a later registration than the damage.
+  private func canBeginAnew(_ place: TopicPartition, after damage: ReplicaDamage?) -> Bool {
+    guard let damage, entries[place]?.isAtRest == true, let state = applied?.partition(place) else { return false }
+    return state.leader != nil && state.leader != id && !state.members.contains(id)
+      && (state.leaderEpoch > damage.found.leaderEpoch || damage.registration != registration)
+  }
+
+  /// Puts the damaged replica aside, to begin with an empty log.
+  private mutating func mend(_ place: TopicPartition) {
+    guard let entry = entries[place], folders.contains(entry.folder) else { return }
+    entries[place]?.stage = .mending
+    effects.append(.quarantine(place, folder: entry.folder))
+  }
+
+  private mutating func quarantined(
+    _ place: TopicPartition, _ outcome: Result<Void, LogFailure>, _ disks: any DiskKnowledge
+  ) {
+    guard let entry = entries[place] else { return }
+    guard entry.stage != .deleting, let assignment = assignment(of: place) else { return delete(place, entry.folder) }
+    switch outcome {
+    case .success:
+      effects.append(.forgetDamage(place))
+      open(assignment, in: folders.first { $0 == assignment.folder } ?? entry.folder)
+    case .failure(let failure):
+      fail(place, in: entry.folder, failure)
+      if !failure.isPassing, !assignment.belongs(in: entry.folder) { assign(place, disks) }
+    }
+  }
+
+  // MARK: Replicas go
+
+  /// Removes a replica that is not assigned to this broker. One in use is deleted, because the metadata is recent enough.
+  /// One found at the start is only put aside: the metadata may have lost it, because an older backup was restored.
+  private mutating func discard(_ place: TopicPartition) {
+    if let entry = entries[place] {
+      entries[place]?.stage = .deleting
+      if entry.isAtRest { delete(place, entry.folder) }
+    }
+    for copy in unplaced.take(place) {
+      entries[place] = Entry(stage: .deleting, folder: copy.folder)
+      effects.append(.putAside(place, folder: copy.folder))
+    }
+  }
+
+  private mutating func delete(_ place: TopicPartition, _ folder: UUID128) {
+    effects.append(.delete(place, folder: folder, next: applied?.partition(place)))
+  }
+
+  /// The replica may have been assigned to this broker again in the meantime.
+  private mutating func removed(_ place: TopicPartition, from folder: UUID128, _ disks: any DiskKnowledge) {
+    guard entries[place] == Entry(stage: .deleting, folder: folder) else { return }
+    entries[place] = nil
+    effects.append(.forgetDamage(place))
+    if applied?.partition(place)?.hasReplica(on: id) == true { assign(place, disks) }
+  }
+}
+
+/// Where a replica is, and what is being done with it.
+private struct Entry: Equatable {
+  enum Stage {
+    /// Being created or opened. Metadata that arrives in the meantime is applied afterwards.
+    case opening
+    /// In service.
+    case serving
+    /// Could not be opened.
+    case failed
+    /// Being deleted, because the metadata no longer places it here.
+    case deleting
+    /// Damaged, and being put aside to begin anew.
+    case mending
+  }
+
+  var stage: Stage
+  let folder: UUID128
+
+  /// True if no outcome of an effect is awaited.
+  var isAtRest: Bool { stage == .serving || stage == .failed }
+}
