@@ -1,5 +1,6 @@
 """Reads from a broker that does not know yet that it no longer leads."""
 
+import subprocess
 import time
 
 import grpc
@@ -62,3 +63,16 @@ def test_a_leader_that_was_cut_off_does_not_call_what_others_have_out_of_range(s
         assert None in answers, answers
         # An offset that no broker has is still out of range.
         until("what nobody has", lambda: read(machines, other, 1000) == "OFFSET_OUT_OF_RANGE")
+
+
+def test_a_client_leaves_the_node_that_tells_it_of_leaders_when_that_is_cut_off(scratch):
+    with Machines(scratch) as machines:
+        assert machines.create_topic(TOPIC, 1, 3) is None
+        write(machines, "broker-1", 1)
+        old = machines.partitions(TOPIC)[0].leader_id
+        command, environment = machines.command("consume", TOPIC, "-n", "2", "-b", machines.address(f"broker-{old}"))
+        with subprocess.Popen(["timeout", "30", *command], env=environment, stdout=subprocess.PIPE) as reader:
+            assert reader.stdout.readline() == b"record\n"
+            machines.cut(every_pair(f"broker-{old}", MACHINES))
+            write(machines, f"broker-{old % 3 + 1}", 1)
+            assert reader.stdout.read() == b"record\n"

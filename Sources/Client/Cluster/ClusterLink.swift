@@ -39,6 +39,8 @@ final class ClusterLink {
   private var produceStreams: [Int32: SharedProduceStream] = [:]
   private var listeners: [Int: (MetadataCache.Change) -> Void] = [:]
   private var nextListener = 0
+  /// The node that is asked for metadata, until it fails or falls behind.
+  private(set) var informant: NodeAddress
   private var closers: [Int: () -> Void] = [:]
   private let onRetry: (@Sendable (NewswireError) -> Void)?
   private lazy var topics = TopicLookup(link: self)
@@ -50,6 +52,7 @@ final class ClusterLink {
   ) {
     self.configuration = configuration
     self.bootstrap = bootstrap
+    informant = bootstrap[0]
     self.tls = tls
     self.loop = loop
     self.onRetry = onRetry
@@ -95,6 +98,18 @@ final class ClusterLink {
   func channels(_ role: MetadataCache.Role?) -> [Channel] {
     let known = role.map { cache.nodes($0).map(\.address) } ?? []
     return (known.isEmpty ? bootstrap + knownElsewhere : known).map { channel($0) }
+  }
+
+  /// The node whose turn comes after `address`.
+  func node(after address: NodeAddress) -> NodeAddress {
+    var seen: Set<NodeAddress> = []
+    let all = (bootstrap + knownElsewhere).filter { seen.insert($0).inserted }
+    return all[all.firstIndex(of: address).map { ($0 + 1) % all.count } ?? 0]
+  }
+
+  /// Stops asking a node for metadata, in favour of `other` or else the next one.
+  func replaceInformant(_ address: NodeAddress, by other: NodeAddress? = nil) {
+    if informant == address { informant = other ?? node(after: address) }
   }
 
   private var knownElsewhere: [NodeAddress] {

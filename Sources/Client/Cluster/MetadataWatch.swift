@@ -6,32 +6,45 @@ internal import Transport
 /// Watches the metadata of all topics in use through a stream from one of the nodes. Reopens the stream when it breaks
 /// or when topics are added.
 ///
+/// A node that is cut off from the cluster cannot tell that from a coordinator that is down, and just reports no changes.
+/// So the other nodes are asked in turn whether they know more.
+///
 /// Belongs to the client's loop.
 final class MetadataWatch {
   private static let topicsMax = 1000
   /// How long to collect further topics before opening a stream for them.
   private static let gathering: Duration = .milliseconds(20)
+  private static let comparisonPause: Duration = .seconds(3)
 
   private unowned let link: ClusterLink
   private var topics: Set<String> = []
   private var generation = 0
   private var call: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse>?
   private var timer: LoopTimer?
+  private var comparisons: LoopTimer?
+  /// The node of the stream, and the one that it was last compared with.
+  private var watched: NodeAddress
+  private var compared: NodeAddress
   private var failures = 0
   private var random = SystemRandom()
   private let pause = RetryPause(initial: .milliseconds(100), longest: .seconds(5))
 
-  init(link: ClusterLink) { self.link = link }
+  init(link: ClusterLink) {
+    self.link = link
+    (watched, compared) = (link.informant, link.informant)
+  }
 
   /// Adds a topic to the watch.
   func include(_ topic: String) {
     guard topics.insert(topic).inserted else { return }
     if timer == nil { open(after: Self.gathering) }
+    comparisons = comparisons ?? link.loop.schedule(every: Self.comparisonPause) { [weak self] in self?.compare() }
   }
 
   func close() {
     generation += 1
     timer?.cancel()
+    comparisons?.cancel()
     call?.cancel()
     call = nil
   }
@@ -47,14 +60,32 @@ final class MetadataWatch {
   private func open() {
     generation += 1
     call?.cancel()
-    let channels = link.channels(nil)
+    watched = link.informant
     let handler = Handler(watch: self, generation: generation)
     let fresh: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse> =
-      channels[failures % channels.count].open(NewswireV1.Metadata.watchTopics, handler: handler)
+      link.channel(watched).open(NewswireV1.Metadata.watchTopics, handler: handler)
     call = fresh
     let references = topics.count > Self.topicsMax ? [] : topics.sorted().map { NewswireV1.TopicReference(topic: $0) }
     fresh.send(.init(topics: references, includeInternal: true))
     fresh.finishSending()
+  }
+
+  private func compare() {
+    compared = link.node(after: compared)
+    if compared == watched { compared = link.node(after: compared) }
+    guard compared != watched else { return }
+    let (me, other) = (LoopBound((watch: self, link: link), on: link.loop), compared)
+    link.channel(other).unary(
+      NewswireV1.Metadata.describeCluster, .init(), options: CallOptions(timeout: Self.comparisonPause)
+    ) { result in
+      let (watch, link) = me.value
+      guard case .success(let response) = result, !link.isClosed else { return }
+      let known = link.cache.nodes
+      link.apply(.init(response.message))
+      guard link.cache.nodes != known else { return }
+      link.replaceInformant(link.informant, by: other)
+      watch.open()
+    }
   }
 
   private func received(_ answer: NewswireV1.WatchTopicsResponse) {
@@ -65,6 +96,7 @@ final class MetadataWatch {
   private func ended() {
     call = nil
     failures += 1
+    link.replaceInformant(watched)
     guard timer == nil, !link.isClosed else { return }
     open(after: pause.delay(attempt: failures, using: &random))
   }

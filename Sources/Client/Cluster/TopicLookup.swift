@@ -81,9 +81,11 @@ final class TopicLookup {
     askedAt[topic] = link.loop.now
     let request = NewswireV1.DescribeTopicsRequest(topics: [.init(topic: topic)])
     let me = LoopBound((lookup: self, link: link), on: link.loop)
-    link.channels(nil)[attempts % link.channels(nil).count].unary(
+    let node = link.informant
+    link.channel(node).unary(
       NewswireV1.Metadata.describeTopics, request, options: CallOptions(timeout: .seconds(5))
     ) { result in
+      if case .failure = result { me.value.link.replaceInformant(node) }
       me.value.lookup.answered(topic, result)
     }
   }
@@ -124,14 +126,17 @@ final class TopicLookup {
     guard !isAskingForNodes, !link.isClosed else { return }
     isAskingForNodes = true
     let me = LoopBound((lookup: self, link: link), on: link.loop)
-    link.channels(nil)[attempts % link.channels(nil).count].unary(
+    let node = link.informant
+    link.channel(node).unary(
       NewswireV1.Metadata.describeCluster, .init(), options: CallOptions(timeout: .seconds(5))
     ) { result in
       let (me, link) = me.value
       me.isAskingForNodes = false
       switch result {
       case .success(let response): link.apply(.init(response.message))
-      case .failure(let status): me.nodesFailed(NewswireError(status))
+      case .failure(let status):
+        link.replaceInformant(node)
+        me.nodesFailed(NewswireError(status))
       }
       guard link.cache.nodes.isEmpty, !me.waiting.isEmpty else { return }
       me.again { $0.askForNodes() }

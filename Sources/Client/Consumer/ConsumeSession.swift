@@ -163,12 +163,14 @@ final class ConsumeSession {
 
   /// If the topic has been replaced by another one with the same name, restarts it from its beginning.
   private func noteReplacement(of name: String) {
-    guard let topic = link.cache.topics[name], topicIDs.updateValue(topic.id, forKey: name) ?? topic.id != topic.id
+    // A group member waits until its group assigns the new topic.
+    guard !outlivesTopics, let topic = link.cache.topics[name],
+      topicIDs.updateValue(topic.id, forKey: name) ?? topic.id != topic.id
     else { return }
     let missing = plan.topicReplaced(name, partitionCount: topic.partitions.count)
     if let read = whole[name] { whole[name] = min(read, topic.partitions.count) }
     guard let first = missing.first else { return }
-    if whole[name] != nil || outlivesTopics { return unassign(missing) }
+    if whole[name] != nil { return unassign(missing) }
     queue.finish(
       NewswireError(
         .partitionOutOfRange,
@@ -225,7 +227,7 @@ final class ConsumeSession {
     let request = NewswireV1.ConsumeRequest(
       partitions: starts.map { start in
         NewswireV1.ConsumePartition(
-          topic: start.partition.topic, topicID: link.cache.topics[start.partition.topic]?.id.bytes ?? [],
+          topic: start.partition.topic, topicID: topicID(of: start.partition),
           partition: start.partition.partition, start: start.position.message, leaderEpoch: start.leaderEpoch)
       },
       form: .batches, untilEnd: untilEnd, maxBytes: Int32(clamping: options.answerBytes), rack: rack,
@@ -235,6 +237,12 @@ final class ConsumeSession {
     opened.send(request)
     opened.finishSending()
     if isHeld { opened.pauseReceiving() }
+  }
+
+  /// The topic that a group has assigned, or else the one that has the name now.
+  private func topicID(of partition: TopicPartition) -> [UInt8] {
+    if let assigned = progress[partition]?.topicID, !assigned.isEmpty { return assigned }
+    return link.cache.topics[partition.topic]?.id.bytes ?? []
   }
 
   // MARK: What comes

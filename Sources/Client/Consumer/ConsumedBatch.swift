@@ -39,7 +39,7 @@ public struct ConsumedBatch: Sendable {
     get throws {
       var cursor = RecordCursor(self)
       var records: [ConsumedRecord] = []
-      while let record = try cursor.next() { records.append(ConsumedRecord(record, partition)) }
+      while let record = try cursor.next() { records.append(ConsumedRecord(record, partition, progress)) }
       return records
     }
   }
@@ -52,9 +52,10 @@ public struct ConsumedBatch: Sendable {
 }
 
 extension ConsumedRecord {
-  init(_ record: borrowing LentRecord, _ partition: TopicPartition) {
+  init(_ record: borrowing LentRecord, _ partition: TopicPartition, _ progress: PartitionProgress?) {
     self.init(
       topic: partition.topic, partition: partition.partition, offset: record.offset, timestamp: record.timestamp,
-      key: record.key.map { Array($0) }, value: record.value.map { Array($0) }, headers: record.headers)
+      key: record.key.map { Array($0) }, value: record.value.map { Array($0) }, headers: record.headers,
+      ownership: Ownership(progress: progress))
   }
 }

@@ -16,6 +16,15 @@ public struct ConsumedRecord: Hashable, Sendable {
   public let value: [UInt8]?
   /// The record's headers, in order.
   public let headers: [Header]
+  var ownership = Ownership()
+
+  /// The assignment under which a group member has read the record. It plays no part in comparing records.
+  struct Ownership: Hashable {
+    var progress: PartitionProgress?
+
+    static func == (_: Self, _: Self) -> Bool { true }
+    func hash(into _: inout Hasher) {}
+  }
 
   /// The value as text. Invalid UTF-8 is replaced.
   public var text: String? { value.map { String(decoding: $0, as: UTF8.self) } }

@@ -47,7 +47,7 @@ public final class GroupConsumer: Sendable {
   deinit {
     room.disconnect()
     let cluster = cluster
-    session.execute { $0.leave { _ = cluster } }
+    session.execute { $0.leave { _ in _ = cluster } }
   }
 
   /// The records of the assigned partitions. Only one task may read at a time.
@@ -79,18 +79,19 @@ public final class GroupConsumer: Sendable {
   }
 
   /// Commits this record and all earlier ones in its partition as processed.
+  ///
+  /// Throws `PARTITION_NOT_ASSIGNED` if the member has lost the partition since, even if it has it again.
   public func commit(through record: ConsumedRecord) async throws {
-    let partition = TopicPartition(record.topic, record.partition)
-    try await commit([partition: record.offset + 1])
-    queue.skip(partition, before: record.offset + 1)
+    try await wait { session, done in session.commit(through: record, done) }
   }
 
   /// Gives up all partitions, commits if auto-commit is on, and leaves the group. The member's records end.
   ///
   /// A reader has one second to finish its current record; after that, the record is delivered again to another member.
-  /// Cancelling the task stops the waiting, but the member still leaves.
+  /// Cancelling the task stops the waiting, but the member still leaves. So it does if the last commit fails, whose
+  /// error is then thrown.
   public func close() async throws {
-    try await wait { session, done in session.leave { done(.success(())) } }
+    try await wait { session, done in session.leave(done) }
   }
 
   private func wait(

@@ -203,7 +203,8 @@ struct GroupMember {
       beat.timeout = max(.milliseconds(1), min(beat.timeout, leftAt + Self.farewellMax - sentAt))
     case .member, .gone:
       beat.epoch = epoch ?? 0
-      beat.wait = heartbeatInterval
+      // The session counts from when the heartbeat before this one was sent, so it must outlast two waits.
+      beat.wait = min(heartbeatInterval, sessionTimeout / 3)
       let sessionLeft = lastContact.map { $0 + sessionTimeout - sentAt } ?? sessionTimeout
       beat.timeout = max(.milliseconds(1), min(heartbeatInterval + Self.answerTimeout, sessionLeft))
     }

@@ -41,7 +41,11 @@ final class GroupSession {
   private var closer: Int?
   private var hasJoined = false
   private var isLeaving = false
-  private var leavers: [@Sendable () -> Void] = []
+  private var leavers: [Done] = []
+  /// The outcome of the commit on leaving.
+  private var lastCommit: Result<Void, NewswireError> = .success(())
+  /// The topics as they were when the member joined.
+  private var topicsAtJoin: [String: MetadataCache.Topic] = [:]
   /// The latest call of the application's listener.
   private var telling: Task<Void, Never>?
   private var coordinatorIndex: Int
@@ -100,6 +104,7 @@ final class GroupSession {
 
   private func begin() {
     guard !isLeaving else { return }
+    for topic in member.topics { topicsAtJoin[topic] = link.cache.topics[topic] }
     perform(member.start(now: loop.now))
     if let interval = options.autoCommitInterval {
       commitTimer = loop.schedule(every: interval) { [weak self] in
@@ -113,7 +118,7 @@ final class GroupSession {
   func resume() { reading.resume() }
 
   /// Gives up all partitions and leaves the group. Calls `done` once the group has been told or cannot be.
-  func leave(_ done: @escaping @Sendable () -> Void) {
+  func leave(_ done: @escaping Done) {
     leavers.append(done)
     guard !isLeaving, !link.isClosed else {
       if member.isGone || link.isClosed { left() }
@@ -138,7 +143,7 @@ final class GroupSession {
     queue.finish()
     let waiting = leavers
     leavers = []
-    for done in waiting { done() }
+    for done in waiting { done(lastCommit) }
   }
 
   // MARK: Heartbeats
@@ -294,7 +299,7 @@ final class GroupSession {
       } else {
         switch options.resetPolicy {
         case .earliest: starts.append(.init(partition: partition, position: .beginning))
-        case .latest: starts.append(.init(partition: partition, position: .end))
+        case .latest: starts.append(.init(partition: partition, position: isNew(partition, token) ? .beginning : .end))
         case .fail:
           return queue.finish(
             NewswireError(
@@ -308,9 +313,15 @@ final class GroupSession {
     let read = Set(starts.map(\.partition))
     if !starts.isEmpty { reading.assign(starts, progress: tokens.filter { read.contains($0.key) }) }
     // Commit the start soon. Until then, a member that takes over would start at a later end.
-    let ends = starts.filter { $0.position == .end }.map(\.partition)
+    let ends = options.resetPolicy == .latest ? read.filter { committed[$0] == nil } : []
     guard !ends.isEmpty, options.autoCommitInterval != nil else { return }
     loop.schedule(after: Self.startPause) { [weak self] in self?.commitProcessed(Set(ends)) { _ in } }
+  }
+
+  /// True if the partition was created after the member joined, so that all its records are later ones.
+  private func isNew(_ partition: TopicPartition, _ token: PartitionProgress) -> Bool {
+    guard let known = topicsAtJoin[partition.topic] else { return false }
+    return partition.partition >= known.partitions.count || (!token.topicID.isEmpty && token.topicID != known.id.bytes)
   }
 
   private func release(_ partitions: [TopicPartition]) {
@@ -344,8 +355,9 @@ final class GroupSession {
     _ then: @escaping @Sendable (GroupSession, [TopicPartition]) -> Void
   ) {
     let me = LoopBound(self, on: loop)
-    let finish: Done = { _ in
+    let finish: Done = { result in
       let session = me.value
+      if session.isLeaving, case .failure = result { session.lastCommit = result }
       // Partitions that were already lost when this began have no token and count as released.
       let left = partitions.filter { session.progress[$0] === tokens[$0] }
       for partition in left { session.progress[partition] = nil }
@@ -383,6 +395,20 @@ final class GroupSession {
         next: processed.offset, leaderEpoch: processed.leaderEpoch, topicID: progress.topicID)
     }
     commits.commit(offsets, isExplicit: false, done)
+  }
+
+  /// Commits up to a record, unless another member may have read on since it was delivered.
+  func commit(through record: ConsumedRecord, _ done: @escaping Done) {
+    let (partition, next) = (TopicPartition(record.topic, record.partition), record.offset + 1)
+    if let token = record.ownership.progress, token !== progress[partition] {
+      return done(
+        .failure(
+          NewswireError(.partitionNotAssigned, "the member has lost partition \(partition) since it read the record")))
+    }
+    commit([partition: Offset(next: next)]) { [queue] result in
+      if case .success = result { queue.skip(partition, before: next) }
+      done(result)
+    }
   }
 
   /// Commits the given offsets after all earlier commits. They apply to the topics being read, not to new ones with the

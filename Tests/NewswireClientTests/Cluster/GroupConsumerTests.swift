@@ -133,6 +133,26 @@ struct GroupConsumerTests {
     await cluster.stop()
   }
 
+  @Test("a record from before a member was thrown out cannot be committed when it is back")
+  func outdatedRecord() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    try await fill(client, 0..<1, partitions: 1)
+    let assignments = Mutex(0)
+    var options = GroupConsumerOptions()
+    options.listener.onAssigned = { _ in assignments.withLock { $0 += 1 } }
+    let member = client.groupConsumer(group: "g", topics: ["t"], options)
+    let record = try #require(try await member.records.first { _ in true })
+    cluster.expel(member.memberID, from: "g")
+    try await wait { assignments.withLock { $0 } == 2 }
+    let error = await #expect(throws: NewswireError.self) { try await member.commit(through: record) }
+    #expect(error?.reason == .partitionNotAssigned)
+    try await member.close()
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("what was read before a member was thrown out is not committed behind its back")
   func lateCommits() async throws {
     let cluster = try await FakeCluster()

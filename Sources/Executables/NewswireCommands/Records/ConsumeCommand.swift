@@ -85,32 +85,46 @@ enum ConsumeCommand {
       } catch  where interruption.isInterrupted && !(error is StandardStreams.ReaderGone) {}
       return output.finish()
     }
+    try await readAsMember(of: name, client, arguments, into: output, interruption)
+    output.finish()
+  }
+
+  private static func readAsMember(
+    of name: String, _ client: NewswireClient, _ arguments: Arguments, into output: RecordOutput,
+    _ interruption: Interruption
+  ) async throws {
+    let topic = arguments.value(CommonOptions.topic)
     var options = GroupConsumerOptions()
     options.resetPolicy = arguments.value(from) == .end ? .latest : .earliest
     let member = client.groupConsumer(group: name, topics: [topic], options)
-    interruption.onInterruption { Task { try? await member.close() } }
     let watch =
       try await arguments.contains(untilEnd)
       ? GroupEndWatch(client, group: name, topic: topic, startsAtEnd: options.resetPolicy == .latest) : nil
+    let reading = Task { [isLimited = arguments[maxRecords] != nil] () -> ConsumedRecord? in
+      // Only reading record by record allows an exact commit of the last record wanted.
+      if isLimited { return try await output.drain(member.records) }
+      try await output.drain(member.batches)
+      return nil
+    }
+    // Reading ends before the member leaves, so that all that a slow pipe has taken is committed.
+    interruption.onInterruption { reading.cancel() }
     let watching = watch.map { watch in
       Task {
+        defer { reading.cancel() }
         try await watch.wait { output.positions }
-        try await member.close()
       }
     }
     defer { watching?.cancel() }
     do {
-      // Only reading record by record allows an exact commit of the last record wanted.
-      if arguments[maxRecords] == nil {
-        try await output.drain(member.batches)
-      } else {
-        if let last = try await output.drain(member.records) { try await member.commit(through: last) }
+      do {
+        if let last = try await reading.value { try await member.commit(through: last) }
+      } catch is CancellationError {
+        if !interruption.isInterrupted { try await watching?.value }
       }
     } catch {
       try? await member.close()
       throw error
     }
     try await member.close()
-    output.finish()
   }
 }

@@ -7,9 +7,10 @@ struct GroupEndWatch: Sendable {
   private let client: NewswireClient
   private let group: String
   private let topic: String
-  /// True if a group without committed offsets starts at the end, and so has nothing to read.
+  /// True if a group without committed offsets starts at the end. It must commit that, or would start at a later end
+  /// the next time.
   private let startsAtEnd: Bool
-  /// The end of each partition at that time; empty partitions are left out.
+  /// The end of each partition at that time.
   private let ends: [TopicPartition: Int64]
 
   /// Takes the current ends of the partitions.
@@ -18,28 +19,37 @@ struct GroupEndWatch: Sendable {
     self.client = client
     self.group = group
     self.topic = topic
-    let first = try await client.admin.listOffsets(topic: topic, .earliest).mapValues { $0.offset ?? 0 }
     ends = try await client.admin.listOffsets(topic: topic, .latest).mapValues { $0.offset ?? 0 }
-      .filter { $0.value > first[$0.key] ?? 0 }
   }
 
-  /// Those of the partitions in which the group has not committed the end. All of them if it cannot be asked now.
+  /// Those of the partitions in which the group still has records to read. All of them if that cannot be asked now.
   private func leftOpen(_ open: [TopicPartition: Int64]) async throws -> [TopicPartition: Int64] {
-    let committed: [TopicPartition: Int64]
     do {
-      committed = try await client.admin.committedOffsets(group: group, topics: [topic: []])
-    } catch let error as NewswireError {
-      guard error.reason == .unknownGroup else { return open }
-      committed = [:]
+      // Records may be deleted before they are read.
+      let starts = try await client.admin.listOffsets(topic: topic, .earliest)
+      let committed = try await committedOffsets()
+      return open.filter { partition, end in
+        guard let next = committed[partition] ?? (startsAtEnd ? nil : 0) else { return true }
+        return max(next, starts[partition]?.offset ?? 0) < end
+      }
+    } catch let error as NewswireError where error.reason != .unknownTopic {
+      return open
     }
-    return open.filter { committed[$0.key] ?? (startsAtEnd ? .max : 0) < $0.value }
+  }
+
+  private func committedOffsets() async throws -> [TopicPartition: Int64] {
+    do {
+      return try await client.admin.committedOffsets(group: group, topics: [topic: []])
+    } catch let error as NewswireError where error.reason == .unknownGroup {
+      return [:]
+    }
   }
 
   /// Returns once every partition has been read to its end, by this member according to `positions`, or by another one.
   func wait(_ positions: @Sendable () -> [TopicPartition: Int64]) async throws {
     while true {
       let own = positions()
-      var open = ends.filter { own[$0.key] ?? 0 < $0.value }
+      var open = ends.filter { own[$0.key] ?? (startsAtEnd ? -1 : 0) < $0.value }
       if !open.isEmpty {
         open = try await leftOpen(open)
       }

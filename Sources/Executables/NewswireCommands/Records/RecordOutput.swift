@@ -31,11 +31,11 @@ final class RecordOutput: Sendable {
     }
   }
 
-  /// Writes all records, up to the maximum. Returns the last one if the maximum was reached.
+  /// Writes all records, up to the maximum. Returns the last one if the maximum was reached or the task cancelled.
   func drain(_ records: ConsumedRecords) async throws -> ConsumedRecord? {
     for try await record in records {
       let isLast = try write(record)
-      if isLast { return record }
+      if isLast || Task.isCancelled { return record }
     }
     return nil
   }
