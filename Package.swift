@@ -165,6 +165,7 @@ let tests: [Target] = [
       "NewswireClient", "Model", "Bytes", "RecordBatch", "Compression", "Messages", "Runtime", "Transport",
       "Certificates", "TestSupport",
     ]),
+  test("ReplicaRosterTests", ["Model", "SegmentedLog", "ClusterMetadata", "ReplicaRoster"]),
   test("ClusterMetadataTests", ["Model", "ClusterMetadata"]),
   test("ClusterTests", ["NewswireClient", "TestSupport"]),
   test("GroupTests", ["Model", "Group"]),

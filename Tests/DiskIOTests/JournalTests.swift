@@ -55,6 +55,27 @@ struct JournalTests {
     }
   }
 
+  @Test(
+    "owns up to rot anywhere but in its last group, until a registration has told of it", arguments: 0..<3,
+    [0, 20, 100])
+  func rot(group: Int, byte: Int) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    for index in Int32(0)..<3 { _ = try await bench.open(folder, index).append([batch()]) }
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    let file = URL(fileURLWithPath: "\(next.path)/\(try #require(try journals(of: next).first).name)")
+    var bytes = try Data(contentsOf: file)
+    bytes[group * 4096 + byte] ^= 1
+    try bytes.write(to: file)
+    try next.folder().release()
+    let again = try next.folder()
+    #expect(again.hasLostWrites == (group < 2))
+    try again.confirm(again.id, epoch: 1)
+    #expect(!again.hasLostWrites)
+  }
+
   @Test("takes small writes also when index entries are written between them")
   func indexes() async throws {
     let bench = try Workbench()

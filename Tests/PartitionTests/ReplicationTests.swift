@@ -216,6 +216,8 @@ struct LeaderTests {
     _ = try bench.produce(3, [1])
     _ = bench.holds(2, 12)
     bench.instant = bench.instant + .milliseconds(5001)
+    #expect(bench.handle(.timeElapsed).proposed == [], "the leader's own disk has not taken the records yet")
+    _ = bench.sync()
     _ = bench.holds(2, 12)
     #expect(bench.handle(.timeElapsed).proposed == [[1, 2]])
   }

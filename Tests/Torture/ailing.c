@@ -1,7 +1,8 @@
 // Makes a disk fail: calls on files below AILING_ROOT end with EIO while the file AILING_CONTROL says so.
 //
 // The control file holds the names of the calls that fail: "sync", "write", "read". With "once" in it the first call
-// that fails removes it, so that the next one works again, as a disk does that hides what it has lost.
+// that fails removes it, so that the next one works again, as a disk does that hides what it has lost. With "hang",
+// they wait until the file is gone instead.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
@@ -33,6 +34,10 @@ static int fails(int fd, const char *call) {
   if (count <= 0) return 0;
   words[count] = 0;
   if (strstr(words, call) == NULL || !is_below_root(fd)) return 0;
+  if (strstr(words, "hang") != NULL) {
+    while (access(control, F_OK) == 0) usleep(20000);
+    return 0;
+  }
   if (strstr(words, "once") != NULL && syscall(SYS_unlinkat, AT_FDCWD, control, 0) != 0) return 0;
   errno = EIO;
   return 1;

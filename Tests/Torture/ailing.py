@@ -31,7 +31,7 @@ class AilingDisk:
         }
 
     def fail(self, words):
-        """Makes calls fail from now on: "sync", "write" or "read"; with "once", only the first."""
+        """Makes calls fail from now on: "sync", "write" or "read"; with "once", only the first; with "hang", they wait."""
         beside = self.control.with_suffix(".new")
         beside.write_text(words)
         os.replace(beside, self.control)

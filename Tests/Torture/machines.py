@@ -242,10 +242,10 @@ metrics:
         }
         return [str(programs() / "newswire"), *words], {**os.environ, **settings}
 
-    def run(self, *words, seconds=120):
+    def run(self, *words, seconds=120, stdin=None):
         command, environment = self.command(*words)
         return subprocess.run(
-            command, capture_output=True, text=True, timeout=seconds, env=environment, check=False
+            command, input=stdin, capture_output=True, text=True, timeout=seconds, env=environment, check=False
         )
 
     # ---- cables

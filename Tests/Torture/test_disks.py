@@ -247,3 +247,13 @@ def flip_a_bit(cluster, machine, partition):
         byte = file.read(1)[0]
         file.seek(place)
         file.write(bytes([byte ^ 0x10]))
+
+
+def test_a_leader_whose_disk_hangs_gives_way_until_it_answers_again(cluster):
+    writer = cluster.prepare()
+    cluster.ailing.fail("write sync hang")
+    writer.write_everywhere(count=2, seconds=20)
+    assert "hangs" in cluster.words("brokers", "--disks")
+    cluster.ailing.work()
+    cluster.wait_until_equal()
+    writer.verify()

@@ -149,7 +149,7 @@ struct ActiveMetadata: Sendable {
     case .brokerHeartbeat(let heartbeat):
       let reply = try draft.brokerHeartbeat(heartbeat)
       suspicions.drop(.broker(heartbeat.id, heartbeat.epoch))
-      balance.note(heartbeat.sizes, by: heartbeat.id, draft.image)
+      balance.note(heartbeat, draft.image)
       brokerLeases.renew(heartbeat.id, until: now + policy.lease)
       return .brokerHeartbeat(reply)
     case .alterPartitions(let request): return .partitionsAltered(try draft.alterPartitions(request))
@@ -178,6 +178,9 @@ struct ActiveMetadata: Sendable {
       let isLive = brokerLeases.holds(id, at: now)
       try draft.removeBroker(id, requestID, isLive: isLive, validateOnly: validateOnly)
       return .brokerRemoved
+    case .recoverFromBackup(let time):
+      draft.recoverFromBackup(at: time)
+      return .recoveryBegun
     }
   }
 }
@@ -267,14 +270,14 @@ extension ActiveMetadata {
     for process in suspicions.due(at: now) { probe(process, into: &effects) }
     let isStep = balance.takeStep(at: now, policy)
     let unusable = isStep ? balance.look(at: draft.image) : []
-    let sizes = balance.sizes
+    let disks = balance.disks
     propose(into: &effects) { [policy] draft in
       draft.changeAvailability(of: brokers, to: .fenced)
       for id in coordinators { draft.changeLiveness(of: id, to: false) }
       guard isStep else { return }
       draft.replanDrains(without: unusable)
       draft.planDrains()
-      if policy.balances { draft.balance(sizes) }
+      if policy.balances { draft.balance(disks) }
     }
   }
 }

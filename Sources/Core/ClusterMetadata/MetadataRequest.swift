@@ -32,6 +32,8 @@ public enum MetadataRequest: Hashable, Sendable {
   case drainBroker(BrokerID, isDraining: Bool, validateOnly: Bool)
   /// Remove a broker permanently.
   case removeBroker(BrokerID, requestID: String? = nil, validateOnly: Bool)
+  /// The metadata is older than what the cluster has acted on. Carries the time of day.
+  case recoverFromBackup(Timestamp)
 }
 
 /// The successful reply to a `MetadataRequest`.
@@ -64,6 +66,8 @@ public enum MetadataReply: Hashable, Sendable {
   case brokerDrained(BrokerLoad)
   /// The broker has been removed.
   case brokerRemoved
+  /// All partitions are in doubt.
+  case recoveryBegun
 }
 
 /// A request to register a broker's process.
@@ -108,10 +112,11 @@ public struct RegisterBroker: Hashable, Sendable {
     public var absentFolders: [UUID128] = []
   }
 
-  /// How far the replica's log still reaches; nil if it has lost nothing.
-  func damage(of place: TopicPartition, _ configuration: TopicConfiguration?) -> LogReach? {
+  /// How far the replica's log still reaches; nil if it has lost nothing. A folder that `hadFailed` may have lost
+  /// anything that was not synced.
+  func damage(of place: TopicPartition, _ configuration: TopicConfiguration?, hadFailed: Bool) -> LogReach? {
     if let damage = damaged[place] { return damage }
-    guard configuration?.flush == .os, let left = unsynced[place] else { return nil }
+    guard configuration?.flush == .os, let left = unsynced[place] ?? (hadFailed ? .nothing : nil) else { return nil }
     // Even an empty log may lead once all others have lost their power too, which `flush=os` accepts.
     return LogReach(lastEpoch: left.lastEpoch ?? .zero, endOffset: left.endOffset)
   }
@@ -173,14 +178,17 @@ public struct BrokerHeartbeat: Hashable, Sendable {
   public var damaged: [TopicPartition: FoundDamage]
   /// The sizes in bytes of some of the partitions it leads; each heartbeat may report different ones.
   public var sizes: [TopicPartition: Int]
+  /// How many bytes balancing may add to any of its disk folders; nil if unknown.
+  public var roomBytes: Int?
 
   /// Creates a heartbeat.
   public init(
     id: BrokerID, epoch: BrokerEpoch, appliedEndOffset: MetadataOffset, wantsShutdown: Bool = false,
     folderFaults: FolderFaults = FolderFaults(), damaged: [TopicPartition: FoundDamage] = [:],
-    sizes: [TopicPartition: Int] = [:]
+    sizes: [TopicPartition: Int] = [:], roomBytes: Int? = nil
   ) {
     self.sizes = sizes
+    self.roomBytes = roomBytes
     self.id = id
     self.epoch = epoch
     self.appliedEndOffset = appliedEndOffset

@@ -22,6 +22,8 @@ public struct ElectLeaders: Hashable, Sendable {
     case preferred
     /// For a partition without a leader: any live replica whose log end is known. Acknowledged records may be lost.
     case unclean([TopicPartition: [BrokerID: LogReach]])
+    /// The same for partitions in doubt, but only if all their replicas can be compared.
+    case comparing([TopicPartition: [BrokerID: LogReach]])
   }
 
   /// A partition, as named by the administrator.

@@ -92,8 +92,9 @@ extension Partition {
     leadership.rest()
     leadership.repeatProposal(at: moment.instant, into: &effects)
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)
+    // Followers are not to blame for what this replica's disk has not taken yet.
     leadership.shrinkInSyncSet(
-      lagMax: Self.replicaLagMax, logEnd: log.logEndOffset, at: moment.instant, into: &effects)
+      lagMax: Self.replicaLagMax, logEnd: log.writtenEndOffset, at: moment.instant, into: &effects)
     role = .leader(leadership)
     giveUpLateDeletions(at: moment.instant, into: &effects)
   }

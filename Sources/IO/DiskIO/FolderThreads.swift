@@ -40,7 +40,7 @@ final class FolderThreads: Sendable {
   private let lookUps = WorkQueue<@Sendable () -> Void>()
   private let threads: [NamedThread]
 
-  init(_ loop: EventLoop) {
+  init(_ loop: EventLoop, progress: WriterProgress) {
     gathering = LoopBound(Gathering(), on: loop)
     let (queue, lookUps, gathering) = (queue, lookUps, gathering)
     threads = [
@@ -48,7 +48,9 @@ final class FolderThreads: Sendable {
         let memory = AlignedMemory()
         let sync = GroupSync()
         while let group = queue.takeAll() {
+          progress.began(ObjectIdentifier(sync))
           Self.commit(group, memory, sync, gathering)
+          progress.ended(ObjectIdentifier(sync))
           let removed = group.flatMap { $0.writer.takeRemoved() }
           if !removed.isEmpty { lookUps.append([{ withExtendedLifetime(removed) {} }]) }
         }

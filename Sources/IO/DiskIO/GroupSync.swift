@@ -11,6 +11,8 @@ final class GroupSync {
   private var folder: (descriptor: Int32, path: String)?
   private var choice = SyncChoice()
   private var journal: Journal?
+  /// Set once a sync of the whole disk has failed. The next one would succeed, without what other logs have lost.
+  private var failure: LogFailure?
 
   deinit { if let folder { close(folder.descriptor) } }
 
@@ -92,6 +94,9 @@ final class GroupSync {
 
   private func syncWhole() -> Result<Void, LogFailure> {
     guard let folder else { return .failure(.closed) }
-    return Result { () throws(LogFailure) in try SystemCalls.syncDisk(folder.descriptor, folder: folder.path) }
+    if failure == nil {
+      do { try SystemCalls.syncDisk(folder.descriptor, folder: folder.path) } catch { failure = error }
+    }
+    return failure.map { .failure($0) } ?? .success(())
   }
 }

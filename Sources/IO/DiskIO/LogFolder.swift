@@ -209,6 +209,12 @@ public final class LogFolder: Sendable {
   /// Restores the reserve.
   public func keepReserve() { cache.reserve.keep() }
 
+  /// For how many calls in a row a write or sync has been under way; 0 if there is none. Does not access the disk.
+  public func lookForStuckWrite() -> Int { cache.progress.look() }
+
+  /// True if a journal has rotted, so that logs may lack their last synced batches. Lasts until `confirm`.
+  public var hasLostWrites: Bool { JournalReplay.hasNotedLoss(in: path) }
+
   // MARK: Partitions
 
   /// The partitions with a replica in this folder.
@@ -341,7 +347,13 @@ public final class LogFolder: Sendable {
 
   private func rename(_ folder: String, to name: String) throws(LogFailure) {
     if try SystemCalls.size(name) != nil { try SystemCalls.removeFolder(name) }
-    guard Glibc.rename(folder, name) == 0 else { throw SystemCalls.failure("renaming", folder) }
+    var result = Glibc.rename(folder, name)
+    if result != 0, errno == ENOSPC {
+      // The longer name may need another block of the directory.
+      cache.reserve.give()
+      result = Glibc.rename(folder, name)
+    }
+    guard result == 0 else { throw SystemCalls.failure("renaming", folder) }
     try SystemCalls.syncFolder(path)
   }
 }

@@ -33,6 +33,7 @@ final class FileCache: Sendable {
 
   /// The folder's journals.
   let journals = Journals()
+  let progress = WriterProgress()
   /// Disk space kept for when the disk is full.
   let reserve: FolderReserve
 
@@ -133,6 +134,7 @@ struct PartitionFiles: LogStorage, Sendable {
 
   /// The journals of the disk folder.
   var journals: Journals { cache.journals }
+  var progress: WriterProgress { cache.progress }
 
   /// Disk space kept for when the disk is full.
   var reserve: FolderReserve { cache.reserve }

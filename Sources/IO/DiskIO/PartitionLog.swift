@@ -313,6 +313,12 @@ public final class PartitionLog {
     }
   }
 
+  /// Fails the log because another file on its disk has. A later sync would succeed without what has been lost.
+  public func fail(_ failure: LogFailure) {
+    guard log.state.isLasting else { return }
+    performed([DiskOutcome(event: .failed(failure), generation: log.generation)], bytes: 0)
+  }
+
   /// Retries what a full disk has prevented. Call it periodically.
   public func mend() {
     log.mend(into: &effects)
@@ -331,7 +337,7 @@ public final class PartitionLog {
   /// Syncs everything, marks the log as cleanly closed, and closes its files. `completion` runs when that is done.
   public func close(completion: @escaping (Result<Void, LogFailure>) -> Void) {
     isClosing = true
-    if case .stalled = log.state, handoversCount > 0 || !operations.isEmpty {
+    if log.state != .open, log.state != .closed, handoversCount > 0 || !operations.isEmpty {
       // Pending operations must not touch the files of a new log in the same folder.
       whenIdle = { [self] in close(completion: completion) }
       return

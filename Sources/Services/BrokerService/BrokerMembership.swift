@@ -25,12 +25,15 @@ struct BrokerMembership: MembershipCalls {
 
   func register() async throws -> MembershipGrant {
     folders.note(incarnation, health)
+    // A failed folder that could not note this process would pass for an older copy at the next start.
+    let present = folders.all.filter { health.failure(of: $0.id) == nil || $0.use.processes.contains(incarnation) }
+    if present.isEmpty, let failure = folders.all.first.flatMap({ health.failure(of: $0.id) }) { throw failure }
     let request = NewswireInternalV1.RegisterBrokerRequest(
       brokerID: name.number ?? 0, incarnation: incarnation.bytes, clusterID: try folders.knownCluster()?.bytes ?? [],
-      listeners: MetadataCodec.wire(listeners), rack: rack ?? "", folderIDs: folders.all.map(\.id.bytes),
+      listeners: MetadataCodec.wire(listeners), rack: rack ?? "", folderIDs: present.map(\.id.bytes),
       softwareVersion: NodeProcess.version, featureLevelMax: Int32(FeatureLevel.first.rawValue),
       damagedLogs: health.damagedLogs,
-      folderUses: folders.all.map(\.use).map {
+      folderUses: present.map(\.use).map {
         NewswireInternalV1.FolderUse(brokerEpoch: $0.epoch, incarnations: $0.processes.map(\.bytes))
       }, unsyncedLogs: health.unsyncedLogs)
     let response = try await answer {
@@ -62,7 +65,7 @@ struct BrokerMembership: MembershipCalls {
       partitionSizes: sizes.takeNews().sorted { $0.key < $1.key }.map { place, size in
         NewswireInternalV1.PartitionSize(
           topicID: place.topic.bytes, partition: place.partition.rawValue, sizeBytes: Int64(size))
-      })
+      }, roomBytes: folders.roomBytes(health).map { Int64($0) })
     let sent = monotonicNow()
     let response = try await answer {
       try await coordinators.unary(

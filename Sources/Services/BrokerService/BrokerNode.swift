@@ -96,7 +96,7 @@ public final class BrokerNode: NodeService {
     metrics = BrokerMetrics(environment.metrics)
     let id = BrokerID(environment.name.number ?? 0)
     health = DiskHealth(logger: environment.logger)
-    health.take(found) { [folders] in folders[$0]?.hasLostCache ?? false }
+    health.take(found, in: folders.all)
     let replication = ReplicationSettings(
       tls: environment.clientTLS,
       catchUp: CatchUpQuota(bytesPerSecond: environment.configuration.value(Keys.catchUp)))
@@ -238,7 +238,9 @@ public final class BrokerNode: NodeService {
     let closed = await lanes.onAll { lane, done in lane.closeAll { done($0) } }
     lanes.stopDisks()
     // If that fails, the next start only assumes more losses than there are.
-    if closed.allSatisfy(\.self) { for folder in folders.all { try? folder.closedAll() } }
+    if closed.allSatisfy(\.self) {
+      for folder in folders.all where health.failure(of: folder.id) == nil { try? folder.closedAll() }
+    }
     for folder in folders.all { folder.release() }
     channels.close()
     coordinators.close()

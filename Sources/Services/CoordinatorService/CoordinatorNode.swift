@@ -6,15 +6,17 @@ internal import Model
 public import Node
 internal import Observability
 internal import Runtime
+internal import Synchronization
 public import Transport
 
 /// The coordinator service: stores the cluster's metadata and decides on all changes to it.
-public struct CoordinatorNode: NodeService {
+public final class CoordinatorNode: NodeService {
   private let environment: NodeEnvironment
   private let policy: MetadataPolicy
   private let host: LoopBound<MetadataHost>
   private let progress = MetadataProgress()
   private let channels: NodeChannels
+  private let tasks = Mutex<[Task<Void, Never>]>([])
 
   /// Describes the coordinator to the process that runs it.
   public static let kind = NodeKind(
@@ -82,12 +84,14 @@ public struct CoordinatorNode: NodeService {
     }
   }
 
+  private var requests: MetadataRequests { MetadataRequests(host: host, policy: policy) }
+  private var logEnds: LogEndQuery { LogEndQuery(channels: channels, loop: environment.loops.loops[0]) }
+
   /// Registers the calls for administrators and for other nodes.
   public func register(on router: inout Router, listener: String) {
-    let requests = MetadataRequests(host: host, policy: policy)
     AdminCalls(
       metadata: requests, view: environment.view, progress: progress,
-      logEnds: LogEndQuery(channels: channels, loop: environment.loops.loops[0])
+      logEnds: logEnds
     ).register(on: &router)
     LifecycleCalls(metadata: requests, view: environment.view, progress: progress).register(on: &router)
     FeedCalls(host: host, view: environment.view).register(on: &router)
@@ -100,7 +104,15 @@ public struct CoordinatorNode: NodeService {
       rack: environment.configuration[NodeKeys.rack], version: NodeProcess.version,
       registeredAt: wallClock())
     let cluster = environment.name.cluster
-    host.execute { $0.activate(registration, clusterName: cluster) }
+    let mark = BackupMark(in: environment.configuration.value(Keys.data))
+    host.execute { [isMarked = mark.isPresent, logger = environment.logger] host in
+      host.onRecoveryBegun = { mark.remove(logger) }
+      if isMarked { host.noteBackup() }
+      host.activate(registration, clusterName: cluster)
+    }
+    let recovery = BackupRecovery(
+      metadata: requests, logEnds: logEnds, view: environment.view, logger: environment.logger)
+    tasks.withLock { $0 = [Task { try? await recovery.resolveDoubts() }] }
     let image = try await environment.view.image(after: .zero)
     guard image.cluster?.name == cluster else {
       throw Refusal(
@@ -115,6 +127,7 @@ public struct CoordinatorNode: NodeService {
 
   /// Closes the metadata log.
   public func stop() async {
+    await end(tasks.withLock { $0 })
     await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
       host.execute { $0.stop { continuation.resume() } }
     }

@@ -48,7 +48,8 @@ struct LogEndQuery: Sendable {
     repeat {
       let answer = try await channels.channel(to: address, on: loop).unary(
         NewswireV1.Broker.describeLogs, request, options: CallOptions(timeout: Self.timeout))
-      for log in answer.logs where log.error == nil {
+      // A broker that still takes itself for the leader may go on writing.
+      for log in answer.logs where log.error == nil && !log.leader {
         guard let topic = UUID128(bytes: log.topicID) else { continue }
         ends[TopicPartition(topic: topic, partition: PartitionIndex(log.partition))] =
           MetadataCodec.position(lastEpoch: log.lastEpoch, endOffset: log.logEndOffset)

@@ -33,6 +33,10 @@ final class MetadataHost {
   private var timer: LoopTimer?
   private var random = SystemRandom()
   private var offsetsTopicAsked = false
+  /// True if this process has started with metadata from a backup.
+  private(set) var isFromBackup = false
+  /// Called once that is recorded in the metadata.
+  var onRecoveryBegun: @Sendable () -> Void = {}
   private static let retryAfter = Duration.seconds(1)
 
   init(
@@ -56,6 +60,21 @@ final class MetadataHost {
   func activate(_ registration: CoordinatorRegistration, clusterName: String) {
     let cluster = ClusterIdentity(id: UUID128(random: &random), name: clusterName)
     handle(.activated(registration, newCluster: cluster))
+    if isFromBackup { recover() }
+  }
+
+  /// Called when the metadata turns out to be older than what the cluster has acted on.
+  func noteBackup() {
+    guard !isFromBackup else { return }
+    isFromBackup = true
+    logger.warning("the metadata is from a backup: all leaders are elected anew")
+    if core.isActive { recover() }
+  }
+
+  private func recover() {
+    submit(.recoverFromBackup(wallClock())) { [onRecoveryBegun, onFailure] result in
+      if case .failure(let refusal) = result { onFailure(refusal) } else { onRecoveryBegun() }
+    }
   }
 
   /// Requests a change. `completion` runs on this loop once the change has been committed or refused.

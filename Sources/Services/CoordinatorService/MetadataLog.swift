@@ -24,6 +24,10 @@ final class MetadataLog {
   private static let place = TopicPartition(
     topic: TopicID(high: 0, low: 1), partition: PartitionIndex(0))
   private static let readBytes = 4 << 20
+  /// After a crash, damage behind the last checkpoint can pass for an unfinished write, and would silently undo
+  /// decisions. So checkpoints follow closely.
+  private static let checkpointBytes = 16 << 10
+  private static let checkpointPause = Duration.seconds(1)
 
   private let folder: LogFolder
   private let thread: DiskThreads
@@ -36,6 +40,8 @@ final class MetadataLog {
     self.thread = thread
     self.log = log
     log.owner = self
+    _ = thread.loop.schedule(every: Self.checkpointPause) { [weak log] in log?.takeCheckpoint() }
+    log.takeCheckpoint()
   }
 
   /// The offset of the next record.
@@ -49,6 +55,7 @@ final class MetadataLog {
     let folder = try LogFolder(path: path, random: &random)
     var configuration = LogConfiguration()
     configuration.retentionAge = nil
+    configuration.checkpointBytes = checkpointBytes
     let opened = try folder.open(place, configuration: configuration, now: wallClock())
     let log = try await LoopBound((), on: loop).run { _ in
       let thread = DiskThreads(loop: loop)
@@ -60,6 +67,9 @@ final class MetadataLog {
       let from = image.endOffset
       tail.append(try image.apply(batches: bytes), at: from)
     }
+    if image.cluster == nil, let cluster = folder.clusterID {
+      throw Refusal(.dataCorrupt, "\(path) has lost the metadata log of cluster \(cluster): restore it from a backup")
+    }
     do throws(LogFailure) {
       if let cluster = image.cluster { try folder.bind(to: cluster.id) }
     } catch {
@@ -67,7 +77,8 @@ final class MetadataLog {
       guard error.isPassing else { throw error }
       logger.warning("folder not marked as the cluster's", ["cause": "\(error)"])
     }
-    logger.info("metadata restored", ["records": .init(image.endOffset.rawValue)])
+    logger.info(
+      "metadata restored", ["records": .init(image.endOffset.rawValue), "cut": .init(opened.report.cutBytes)])
     return try await log.run { [image, tail] in LoopBound(Restored(log: $0, image: image, tail: tail), on: loop) }
   }
 

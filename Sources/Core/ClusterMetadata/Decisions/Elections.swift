@@ -15,7 +15,11 @@ extension Draft {
         case .preferred:
           let leader = try electPreferredLeader(place, state, validateOnly: request.validateOnly)
           return ElectLeaders.Outcome(target: target, leader: .success(leader))
-        case .unclean(let ends):
+        case .comparing(let ends)
+        where !state.isInDoubt || living(state, ends[place] ?? [:]).count < state.replicas.count:
+          // A replica that is left out may be the only one with the latest records.
+          throw Refusal(.leaderNotAvailable, "\(name(place)) is not in doubt, or waits for some of its brokers")
+        case .unclean(let ends), .comparing(let ends):
           return try electUncleanLeader(target, state, ends[place] ?? [:], validateOnly: request.validateOnly)
         }
       } catch {
@@ -57,9 +61,7 @@ extension Draft {
   ) throws(Refusal) -> ElectLeaders.Outcome {
     if let leader = state.leader { return ElectLeaders.Outcome(target: target, leader: .success(leader)) }
     let (place, _) = try resolve(target)
-    let living = state.replicas.map(\.broker).filter { id in
-      image.broker(id)?.availability(of: state.folder(on: id)) == .active && ends[id] != nil
-    }
+    let living = living(state, ends)
     // The first of those with the most complete log.
     let fullest = living.compactMap { ends[$0] }.max()
     let beginner = beginner(of: state)
@@ -71,12 +73,20 @@ extension Draft {
     if !validateOnly {
       let elected = state.after { next in
         (next.isr, next.eligibleLeaders, next.damaged, next.leader) = ([winner], [], [], winner)
+        next.isInDoubt = false
         if fullest == nil { next.place(newPlace(on: winner)) }
       }
       settle(place, elected)
     }
     return ElectLeaders.Outcome(
       target: target, leader: .success(winner), end: fullest ?? .nothing, passedOver: passedOver)
+  }
+
+  /// The replicas that could lead and have said how far they reach.
+  private func living(_ state: PartitionState, _ ends: [BrokerID: LogReach]) -> [BrokerID] {
+    state.replicas.map(\.broker).filter { id in
+      image.broker(id)?.availability(of: state.folder(on: id)) == .active && ends[id] != nil
+    }
   }
 
   /// A broker that can begin anew because its folder is absent. Nil if another active broker has a replica, even if that
@@ -89,7 +99,7 @@ extension Draft {
 
   /// True if the broker is in sync, undamaged, and available to lead the partition.
   func canLead(_ id: BrokerID, _ state: PartitionState) -> Bool {
-    state.isr.contains(id) && !state.damaged.contains { $0.broker == id }
+    !state.isInDoubt && state.isr.contains(id) && !state.damaged.contains { $0.broker == id }
       && image.broker(id)?.isWilling(state.folder(on: id)) ?? false
   }
 

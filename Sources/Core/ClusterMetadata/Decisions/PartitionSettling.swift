@@ -28,6 +28,7 @@ extension PartitionState {
 
   /// Updates members and leader, and completes a move that is done.
   mutating func settleAll(in circumstances: Circumstances) {
+    guard !isInDoubt else { return }
     settle(in: circumstances)
     if finishMove(in: circumstances) { settle(in: circumstances.afterMove) }
   }

@@ -77,12 +77,15 @@ public struct PartitionState: Hashable, Sendable {
   public internal(set) var leaderEpoch: LeaderEpoch
   /// Increases with every change to this state.
   public internal(set) var epoch: PartitionEpoch
+  /// True if the metadata is from a backup, and does not know which replicas hold everything. There is no leader until
+  /// an election has compared their logs.
+  public internal(set) var isInDoubt: Bool
 
   /// Creates a partition state.
   public init(
     replicas: [ReplicaPlace], isr: [BrokerID], eligibleLeaders: [BrokerID] = [], damaged: [DamagedReplica] = [],
     target: [BrokerID] = [], adding: [BrokerID] = [], leader: BrokerID?, leaderEpoch: LeaderEpoch,
-    epoch: PartitionEpoch
+    epoch: PartitionEpoch, isInDoubt: Bool = false
   ) {
     self.replicas = replicas
     self.isr = isr
@@ -93,6 +96,7 @@ public struct PartitionState: Hashable, Sendable {
     self.leader = leader
     self.leaderEpoch = leaderEpoch
     self.epoch = epoch
+    self.isInDoubt = isInDoubt
   }
 
   /// The intended number of replicas. Excludes replicas that are still being added.

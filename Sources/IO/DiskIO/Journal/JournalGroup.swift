@@ -77,6 +77,12 @@ struct JournalGroup {
 
   // MARK: Reading
 
+  /// The epoch that the group at the start of `bytes` names, even if it is corrupt. Nil if its head has been zeroed.
+  static func claimedEpoch(_ bytes: UnsafeRawBufferPointer) -> UInt64? {
+    guard bytes.count >= headBytes, bytes.prefix(headBytes).contains(where: { $0 != 0 }) else { return nil }
+    return bytes.bigEndian(UInt64.self, at: 16)
+  }
+
   /// Decodes the group at the start of `bytes`. Nil if there is none or it is incomplete.
   init?(_ bytes: UnsafeRawBufferPointer) {
     guard bytes.count >= Self.headBytes, bytes.bigEndian(UInt32.self, at: 0) == Self.kind else { return nil }

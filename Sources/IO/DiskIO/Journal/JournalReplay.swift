@@ -7,6 +7,13 @@ internal import SegmentedLog
 enum JournalReplay {
   /// The prefix of all journal file names.
   static let prefix = "journal-"
+  /// An empty file that exists from when a journal is found to have rotted until the coordinator knows it.
+  private static let lossName = "lost-writes"
+
+  static func hasNotedLoss(in folder: String) -> Bool { access("\(folder)/\(lossName)", F_OK) == 0 }
+
+  /// If this fails or does not last, the loss is only reported once more.
+  static func forgetLoss(in folder: String) { unlink("\(folder)/\(lossName)") }
 
   /// Writes the contents of the journals to the logs in `folder`, syncs them, and deletes the journals.
   static func run(in folder: String) throws(LogFailure) {
@@ -32,19 +39,24 @@ enum JournalReplay {
   }
 
   private static func replay(_ bytes: UnsafeRawBufferPointer, in folder: String) throws(LogFailure) {
-    // Without its first group, the file has been invalidated.
-    guard let first = JournalGroup(bytes) else { return }
+    guard let epoch = JournalGroup.claimedEpoch(bytes) else { return }
     var position = 0
+    var intactEnd = 0
+    var hasRotted = false
     while position < bytes.count {
       let rest = bytes.part(position..<bytes.count)
-      // A corrupt group does not invalidate the others.
-      guard let group = JournalGroup(rest), group.epoch == first.epoch else {
+      let group = JournalGroup(rest)
+      // Only the last group can be unfinished. If the first one is corrupt, so may be the epoch that it names.
+      if let group, position > intactEnd, group.epoch == epoch || intactEnd == 0 { hasRotted = true }
+      guard let group, group.epoch == epoch else {
         position += JournalGroup.blockBytes
         continue
       }
       for piece in group.pieces { try write(rest.part(piece.bytes), piece.place, piece.position, in: folder) }
       position += group.size
+      intactEnd = position
     }
+    if hasRotted { close(try SystemCalls.open("\(folder)/\(lossName)", flags: O_CREAT)) }
   }
 
   private static func write(

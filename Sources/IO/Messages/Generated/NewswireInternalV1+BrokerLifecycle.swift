@@ -219,6 +219,10 @@ extension NewswireInternalV1 {
     /// The sizes of partitions that it leads: those that have changed much since the last report, and from time to time
     /// all.
     public var partitionSizes: [NewswireInternalV1.PartitionSize] = []
+    /// How many bytes balancing may add to any of its disk folders.
+    ///
+    /// Nil if it is not there.
+    public var roomBytes: Int64? = nil
 
     /// The message with every field at its default.
     public init() {}
@@ -232,7 +236,8 @@ extension NewswireInternalV1 {
       failedFolderIDs: [[UInt8]] = [],
       fullFolderIDs: [[UInt8]] = [],
       damagedLogs: [NewswireInternalV1.DamagedLog] = [],
-      partitionSizes: [NewswireInternalV1.PartitionSize] = []
+      partitionSizes: [NewswireInternalV1.PartitionSize] = [],
+      roomBytes: Int64? = nil
     ) {
       self.brokerID = brokerID
       self.brokerEpoch = brokerEpoch
@@ -242,6 +247,7 @@ extension NewswireInternalV1 {
       self.fullFolderIDs = fullFolderIDs
       self.damagedLogs = damagedLogs
       self.partitionSizes = partitionSizes
+      self.roomBytes = roomBytes
     }
   }
 
@@ -737,6 +743,7 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
     self.fullFolderIDs = CValue.array(wire.pointee.full_folder_ids, wire.pointee.n_full_folder_ids) { CValue.bytes($0) }
     self.damagedLogs = CValue.messages(wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
     self.partitionSizes = CValue.messages(wire.pointee.partition_sizes, wire.pointee.n_partition_sizes)
+    if wire.pointee._room_bytes_case.rawValue == 9 { self.roomBytes = wire.pointee.room_bytes }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__BrokerHeartbeatRequest>, in arena: Arena) {
@@ -749,6 +756,10 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
     (wire.pointee.n_full_folder_ids, wire.pointee.full_folder_ids) = arena.array(self.fullFolderIDs) { arena.bytes($0) }
     (wire.pointee.n_damaged_logs, wire.pointee.damaged_logs) = arena.messages(self.damagedLogs)
     (wire.pointee.n_partition_sizes, wire.pointee.partition_sizes) = arena.messages(self.partitionSizes)
+    if let value = self.roomBytes {
+      wire.pointee._room_bytes_case = .init(9)
+      wire.pointee.room_bytes = value
+    }
   }
 }
 

@@ -447,6 +447,8 @@ extension NewswireInternalV1 {
     public var addingReplicas: [Int32] = []
     /// The in-sync and eligible replicas that have lost records.
     public var damagedReplicas: [NewswireInternalV1.DamagedReplica] = []
+    /// True if the metadata is from a backup, so that the replicas' logs must be compared before one of them leads.
+    public var inDoubt: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -463,7 +465,8 @@ extension NewswireInternalV1 {
       eligibleLeaders: [Int32] = [],
       targetReplicas: [Int32] = [],
       addingReplicas: [Int32] = [],
-      damagedReplicas: [NewswireInternalV1.DamagedReplica] = []
+      damagedReplicas: [NewswireInternalV1.DamagedReplica] = [],
+      inDoubt: Bool = false
     ) {
       self.topicID = topicID
       self.partition = partition
@@ -476,6 +479,7 @@ extension NewswireInternalV1 {
       self.targetReplicas = targetReplicas
       self.addingReplicas = addingReplicas
       self.damagedReplicas = damagedReplicas
+      self.inDoubt = inDoubt
     }
   }
 
@@ -981,6 +985,7 @@ extension NewswireInternalV1.PartitionRecord: WireMessage {
     self.targetReplicas = CValue.numbers(wire.pointee.target_replicas, wire.pointee.n_target_replicas)
     self.addingReplicas = CValue.numbers(wire.pointee.adding_replicas, wire.pointee.n_adding_replicas)
     self.damagedReplicas = CValue.messages(wire.pointee.damaged_replicas, wire.pointee.n_damaged_replicas)
+    self.inDoubt = wire.pointee.in_doubt != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__PartitionRecord>, in arena: Arena) {
@@ -999,6 +1004,7 @@ extension NewswireInternalV1.PartitionRecord: WireMessage {
     (wire.pointee.n_target_replicas, wire.pointee.target_replicas) = arena.numbers(self.targetReplicas)
     (wire.pointee.n_adding_replicas, wire.pointee.adding_replicas) = arena.numbers(self.addingReplicas)
     (wire.pointee.n_damaged_replicas, wire.pointee.damaged_replicas) = arena.messages(self.damagedReplicas)
+    wire.pointee.in_doubt = self.inDoubt ? 1 : 0
   }
 }
 

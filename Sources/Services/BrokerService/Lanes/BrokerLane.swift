@@ -246,7 +246,9 @@ final class BrokerLane {
 
   func add(_ opened: OpenedLog, in folder: UUID128, _ assignment: ReplicaAssignment) {
     failures[assignment.place] = nil
-    partitions[assignment.place] = LocalPartition(opened, in: folder, on: self, of: broker, assignment)
+    let partition = LocalPartition(opened, in: folder, on: self, of: broker, assignment)
+    partitions[assignment.place] = partition
+    leaveIfFailed(partition)
     noteCompaction(of: assignment.place)
   }
 
@@ -291,9 +293,11 @@ final class BrokerLane {
 
   /// Gives up the replicas in folders that have failed.
   func leaveFailedFolders() {
-    for partition in partitions.values {
-      if let refusal = health.failure(of: partition.folder) { partition.takeOutOfService(refusal) }
-    }
+    for partition in partitions.values { leaveIfFailed(partition) }
+  }
+
+  private func leaveIfFailed(_ partition: LocalPartition) {
+    if let failure = health.failure(of: partition.folder) { partition.log.fail(failure) }
   }
 
   /// Gives up all leadership, because the broker's registration is no longer valid.

@@ -476,7 +476,8 @@ final class LocalPartition {
   func misplaced(_ refusal: Refusal, in partition: PartitionState) {
     assignedEpoch = partition.leaderEpoch
     reportDamage(refusal)
-    if !partition.members.contains(state.broker) { takeOutOfService(refusal) }
+    if case .failed = state.role { return }
+    if !partition.members.contains(state.broker) { fail(refusal) }
   }
 
   /// The bounds for reading from `offset`.
@@ -523,15 +524,9 @@ final class LocalPartition {
   /// The reason why the replica cannot be used; nil if it can.
   var problem: Refusal? {
     if let damage = lane.health.damage(of: place) { return damage.refusal }
-    if let failure = lane.health.failure(of: folder) { return failure }
+    if lane.health.failure(of: folder) != nil { return lane.health.problem(of: folder) }
     guard case .failed(let failure) = log.state else { return nil }
     return failure.refusal(state.name)
-  }
-
-  /// Gives up the log for a cause outside it, such as a failed disk folder, unless it has failed already.
-  func takeOutOfService(_ refusal: Refusal) {
-    if case .failed = state.role { return }
-    fail(refusal)
   }
 
   /// Gives up the log. Waiting readers are woken, to go on at another broker.

@@ -44,7 +44,8 @@ struct BrokerFolders: Sendable {
   private static func isOfDisk(_ failure: LogFailure) -> Bool {
     switch failure {
     // The empty mount point of a disk that is not mounted may belong to root.
-    case .disk(_, _, let code, _): [EIO, EROFS, EACCES].contains(code)
+    case .disk(_, _, let code, _):
+      [EIO, EROFS, EACCES, EUCLEAN, EBADMSG, ENXIO, ENODEV, ESTALE, ENOTCONN].contains(code)
     case .diskFull: true
     default: false
     }
@@ -71,7 +72,7 @@ struct BrokerFolders: Sendable {
   /// Records in all folders that the process is about to register, or has registered under `epoch`. A folder whose disk
   /// fails is not used any more; the others still are.
   func note(_ process: UUID128, epoch: Int64? = nil, _ health: DiskHealth) {
-    for folder in all where health.failure(of: folder.id) == nil {
+    for folder in all where epoch == nil || health.failure(of: folder.id) == nil {
       do throws(LogFailure) {
         if let epoch { try folder.confirm(process, epoch: epoch) } else { try folder.begin(process) }
       } catch {
@@ -79,6 +80,11 @@ struct BrokerFolders: Sendable {
         if !error.isPassing { health.failed(folder.id, error) }
       }
     }
+  }
+
+  /// How many bytes fit into each of the usable folders, with a tenth of its disk left free; nil if unknown.
+  func roomBytes(_ health: DiskHealth) -> Int? {
+    all.filter { health.problem(of: $0.id) == nil }.compactMap { try? $0.space() }.map { $0.free - $0.total / 10 }.min()
   }
 
   subscript(id: UUID128) -> LogFolder? { all.first { $0.id == id } }

@@ -7,16 +7,18 @@ internal import ReplicaRoster
 internal import SegmentedLog
 internal import Synchronization
 
-/// The state of this broker's disks: failed folders, full folders and damaged replicas.
+/// The state of this broker's disks: failed, full and hanging folders, and damaged replicas.
 ///
 /// Each registration and heartbeat reports it to the coordinator, which moves leadership to other brokers where
 /// possible.
 final class DiskHealth: Sendable {
   private struct State {
-    var failed: [UUID128: Refusal] = [:]
+    var failed: [UUID128: LogFailure] = [:]
     var full: [UUID128: Refusal] = [:]
+    var hanging: Set<UUID128> = []
     var damaged: [TopicPartition: ReplicaDamage] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
+    var shortened: [NewswireInternalV1.DamagedLog] = []
   }
 
   /// The coordinator accepts no more at once.
@@ -30,13 +32,27 @@ final class DiskHealth: Sendable {
   /// Calls `body` after each change, on any thread.
   func onChange(_ body: @escaping @Sendable () -> Void) { changed.withLock { $0 = body } }
 
-  /// Notes what was found when the replicas were opened. `hasLostCache` tells the folders whose machine has restarted.
-  func take(_ found: [FoundReplica<OpenedLog>], hasLostCache: (UUID128) -> Bool) {
-    let unsynced = found.compactMap { replica -> NewswireInternalV1.DamagedLog? in
-      guard case .success(let log) = replica.outcome, hasLostCache(replica.folder) else { return nil }
-      return Self.wire(replica.place, log.lastEpoch, log.logEndOffset, .zero)
+  /// Notes what was found when the replicas were opened.
+  func take(_ found: [FoundReplica<OpenedLog>], in folders: [LogFolder]) {
+    func ends(in folders: [LogFolder]) -> [NewswireInternalV1.DamagedLog] {
+      found.compactMap { replica in
+        guard case .success(let log) = replica.outcome, folders.contains(where: { $0.id == replica.folder }) else {
+          return nil
+        }
+        // Even an empty log may lead, if no other one has more.
+        return Self.wire(replica.place, log.lastEpoch ?? .zero, log.logEndOffset, .zero)
+      }
     }
-    state.withLock { $0.unsynced = Array(unsynced.prefix(Self.toldMax)) }
+    let rotten = folders.filter(\.hasLostWrites)
+    for folder in rotten {
+      logger.error(
+        "journal damaged: logs may lack their last records, and other replicas lead if there are any",
+        ["folder": "\(folder.path)"])
+    }
+    state.withLock { state in
+      state.unsynced = Array(ends(in: folders.filter(\.hasLostCache)).prefix(Self.toldMax))
+      state.shortened = ends(in: rotten)
+    }
     for replica in found {
       if case .failure(let failure) = replica.outcome, case .disk = failure { failed(replica.folder, failure) }
     }
@@ -49,7 +65,7 @@ final class DiskHealth: Sendable {
   func failed(_ folder: UUID128, _ failure: LogFailure) {
     let isNew = state.withLock { state in
       state.full[folder] = nil
-      defer { state.failed[folder] = state.failed[folder] ?? failure.refusal("this disk folder is no longer used") }
+      defer { state.failed[folder] = state.failed[folder] ?? failure }
       return state.failed[folder] == nil
     }
     guard isNew else { return }
@@ -76,17 +92,36 @@ final class DiskHealth: Sendable {
     tellChanged()
   }
 
-  /// The folders that are full.
-  var fullFolders: [UUID128] { state.withLock { $0.full.keys.sorted() } }
+  /// Notes whether the folder's disk has stopped answering. While it has, it counts as full.
+  func note(_ folder: UUID128, isHanging: Bool) {
+    guard state.withLock({ isHanging ? $0.hanging.insert(folder).inserted : $0.hanging.remove(folder) != nil }) else {
+      return
+    }
+    if isHanging {
+      logger.error("disk folder hangs", ["folder": "\(folder)"])
+    } else {
+      logger.info("disk folder answers again", ["folder": "\(folder)"])
+    }
+    tellChanged()
+  }
+
+  /// The folders that take no writes for now.
+  var fullFolders: [UUID128] { state.withLock { $0.hanging.union($0.full.keys).sorted() } }
 
   /// The folders that have failed.
   var failedFolders: [UUID128] { state.withLock { $0.failed.keys.sorted() } }
 
-  /// The reason why the folder has failed or is full; nil if neither is the case.
-  func problem(of folder: UUID128) -> Refusal? { state.withLock { $0.failed[folder] ?? $0.full[folder] } }
+  /// The reason why the folder takes no writes; nil if it does.
+  func problem(of folder: UUID128) -> Refusal? {
+    state.withLock { state in
+      if let failure = state.failed[folder] { return failure.refusal("this disk folder is no longer used") }
+      guard state.hanging.contains(folder) else { return state.full[folder] }
+      return Refusal(.diskFailed, "this disk folder hangs: it is used again when its disk answers")
+    }
+  }
 
   /// The reason why nothing in the folder can be used; nil if it can.
-  func failure(of folder: UUID128) -> Refusal? { state.withLock { $0.failed[folder] } }
+  func failure(of folder: UUID128) -> LogFailure? { state.withLock { $0.failed[folder] } }
 
   // MARK: Replicas
 
@@ -111,18 +146,21 @@ final class DiskHealth: Sendable {
   /// The damaged replicas.
   var damagedPlaces: [TopicPartition] { state.withLock { $0.damaged.keys.sorted() } }
 
-  /// The damaged replicas to report to the coordinator.
+  /// The damaged replicas to report to the coordinator. Those that may only be shorter than they were are reported until
+  /// the process has registered: they catch up like any follower.
   var damagedLogs: [NewswireInternalV1.DamagedLog] {
-    state.withLock { $0.damaged }.sorted { $0.key < $1.key }.prefix(Self.toldMax).map { place, damage in
+    let (damaged, shortened) = state.withLock { ($0.damaged, $0.shortened) }
+    let logs = damaged.sorted { $0.key < $1.key }.map { place, damage in
       Self.wire(place, damage.found.end.lastEpoch, damage.found.end.endOffset, damage.found.leaderEpoch)
     }
+    return Array((logs + shortened).prefix(Self.toldMax))
   }
 
   /// The logs that were open when the machine restarted. Reported until the process has registered.
   var unsyncedLogs: [NewswireInternalV1.DamagedLog] { state.withLock { $0.unsynced } }
 
   /// Called when the process has registered.
-  func registered() { state.withLock { $0.unsynced = [] } }
+  func registered() { state.withLock { ($0.unsynced, $0.shortened) = ([], []) } }
 
   private static func wire(
     _ place: TopicPartition, _ lastEpoch: LeaderEpoch?, _ end: Offset, _ leaderEpoch: LeaderEpoch

@@ -10,33 +10,17 @@ internal import SegmentedLog
 final class ReplicaDirectory: DiskKnowledge {
   typealias Roster = ReplicaRoster<OpenedLog>
 
-  /// A replica whose log is waiting to be opened.
-  private struct Unopened {
-    let place: TopicPartition
-    let folder: LogFolder
-    let configuration: LogConfiguration
-  }
-
-  /// Logs are opened in up to `openingMax` jobs at once, each with up to `openedTogetherMax` logs.
-  private static let openingMax = 4
-  private static let workersCount = 4
-  private static let openedTogetherMax = 64
-  private static let spaceCheck = Duration.seconds(2)
-  private static let asideCheck = Duration.seconds(3600)
-  /// A full folder counts as having space again when this much is free, or a twentieth of a small disk.
-  private static let roomMin = 64 << 20
+  /// How long to wait after a deletion has failed for lack of space or descriptors.
+  private static let deletionPause = Duration.seconds(5)
 
   private let id: BrokerID
-  private let folders: BrokerFolders
+  private let keepers: [UUID128: FolderKeeper]
   private let lanes: BrokerLanes
   private let health: DiskHealth
   private let metrics: BrokerMetrics
   private let logger: Logger
   private let loop: EventLoop
-  private let workers = FolderWorkers(count: workersCount)
   private var roster: Roster
-  private var unopened: ArraySlice<Unopened> = []
-  private var openingCount = 0
   private var isClosed = false
   /// True if damaged replicas are going to be looked at.
   private var willMend = false
@@ -48,51 +32,25 @@ final class ReplicaDirectory: DiskKnowledge {
     metrics: BrokerMetrics, logger: Logger, loop: EventLoop
   ) {
     self.id = id
-    self.folders = folders
+    keepers = Dictionary(
+      uniqueKeysWithValues: folders.all.map { ($0.id, FolderKeeper($0, health: health, logger: logger, loop: loop)) })
     roster = Roster(broker: id, folders: folders.all.map(\.id), found: found)
     self.lanes = lanes
     self.health = health
     self.metrics = metrics
     self.logger = logger
     self.loop = loop
+    for keeper in keepers.values { keeper.onOpened = { [weak self] in self?.handle(.opened($0, $1)) } }
   }
 
-  /// Starts the periodic checks for space in full folders, and for replicas that were put aside long ago.
-  func start() {
-    _ = loop.schedule(every: Self.asideCheck) { [workers, loop, folders, logger] in
-      workers.run(loop) {
-        folders.all.compactMap { folder in
-          do throws(LogFailure) { try folder.removeOldAside() } catch { return error }
-          return nil
-        }
-      } completion: { (failures: [LogFailure]) in
-        for failure in failures { logger.error("replicas not removed", ["cause": "\(failure)"]) }
-      }
-    }
-    _ = loop.schedule(every: Self.spaceCheck) { [weak self] in
-      guard let self else { return }
-      for folder in folders.all where !folder.hasReserve || health.fullFolders.contains(folder.id) {
-        lookForRoom(in: folder)
-      }
-      for folder in folders.all where folder.hasUnnotedRemovals && health.problem(of: folder.id) == nil && !isClosed {
-        // After a failure, the next turn tries again.
-        workers.run(loop, { try? folder.noteRemoved() }, completion: { _ in })
-      }
-    }
-  }
-
-  private func lookForRoom(in folder: LogFolder) {
-    workers.run(loop) {
-      guard let space = try? folder.space(), space.free >= min(Self.roomMin, space.total / 20) else { return false }
-      folder.keepReserve()
-      return true
-    } completion: { [health] hasRoom in
-      if hasRoom { health.hasRoom(folder.id) }
-    }
-  }
+  /// Starts watching the disks.
+  func start() { for keeper in keepers.values { keeper.start() } }
 
   /// Stops opening and deleting replicas.
-  func close() { isClosed = true }
+  func close() {
+    isClosed = true
+    for keeper in keepers.values { keeper.close() }
+  }
 
   // MARK: Events
 
@@ -117,7 +75,7 @@ final class ReplicaDirectory: DiskKnowledge {
 
   func damage(of place: TopicPartition) -> ReplicaDamage? { health.damage(of: place) }
 
-  func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool { folders[folder]?.hasHeld(place) ?? false }
+  func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool { keepers[folder]?.folder.hasHeld(place) ?? false }
 
   // MARK: Effects
 
@@ -127,7 +85,8 @@ final class ReplicaDirectory: DiskKnowledge {
     case .applied(let image):
       metrics.partitionsLed.set(image.topics(limit: .max).reduce(0) { $0 + $1.partitions.count { $0.leader == id } })
       onApplied(image.endOffset)
-    case .open(let assignment, let folder): open(assignment, in: folder)
+    case .open(let assignment, let folder):
+      keepers[folder]?.open(assignment.place, LogConfiguration(assignment.configuration))
     case .serve(let log, let assignment, let folder):
       lanes.owner(of: assignment.place).execute { $0.add(log, in: folder, assignment) }
     case .update(let assignment): lanes.owner(of: assignment.place).execute { $0.update(assignment) }
@@ -150,30 +109,6 @@ final class ReplicaDirectory: DiskKnowledge {
     }
   }
 
-  /// Opens the log on a worker thread, only a few at once: there may be thousands.
-  private func open(_ assignment: ReplicaAssignment, in folder: UUID128) {
-    guard let folder = folders[folder] else { return }
-    unopened.append(
-      Unopened(place: assignment.place, folder: folder, configuration: LogConfiguration(assignment.configuration)))
-    openNext()
-  }
-
-  private func openNext() {
-    guard !isClosed, openingCount < Self.openingMax, let folder = unopened.first?.folder else { return }
-    let next = Array(unopened.prefix(Self.openedTogetherMax).prefix { $0.folder === folder })
-    unopened = unopened.dropFirst(next.count)
-    if unopened.isEmpty { unopened = [] }
-    openingCount += 1
-    workers.run(loop) {
-      folder.open(mostlyNew: next.map { ($0.place, $0.configuration) }, now: wallClock())
-    } completion: { [weak self] outcomes in
-      guard let self else { return }
-      openingCount -= 1
-      for (log, outcome) in zip(next, outcomes) { handle(.opened(log.place, outcome)) }
-      openNext()
-    }
-  }
-
   /// Takes a replica from its lane. A leader first finishes its writes, if `next` names its successor.
   private func closeLog(
     of place: TopicPartition, next: PartitionState?, completion: @escaping @Sendable (ReplicaDirectory) -> Void
@@ -185,28 +120,28 @@ final class ReplicaDirectory: DiskKnowledge {
   }
 
   private func quarantine(_ place: TopicPartition, in id: UUID128) {
-    guard let folder = folders[id] else { return }
-    workers.run(loop) {
-      Result { () throws(LogFailure) in try folder.quarantine(place) }
+    guard let keeper = keepers[id] else { return }
+    keeper.run { folder throws(LogFailure) in
+      try folder.quarantine(place)
     } completion: { [weak self, logger] outcome in
       if case .success = outcome {
-        logger.info("damaged replica put aside", ["partition": "\(place)", "folder": "\(folder.path)"])
+        logger.info("damaged replica put aside", ["partition": "\(place)", "folder": "\(keeper.folder.path)"])
       }
       self?.handle(.quarantined(place, outcome))
     }
   }
 
   private func putAside(_ place: TopicPartition, in id: UUID128) {
-    guard let folder = folders[id] else { return }
-    workers.run(loop) {
-      Result { () throws(LogFailure) in try folder.putAsideUnknown(place) }
+    guard let keeper = keepers[id] else { return }
+    keeper.run { folder throws(LogFailure) in
+      try folder.putAsideUnknown(place)
     } completion: { [weak self, logger] outcome in
       self?.handle(.removed(place, folder: id))
       switch outcome {
       case .success:
         logger.warning(
           "replica put aside for a week: the cluster has none of it here",
-          ["partition": "\(place)", "folder": "\(folder.path)"])
+          ["partition": "\(place)", "folder": "\(keeper.folder.path)"])
       case .failure(let failure):
         logger.error("replica not put aside", ["partition": "\(place)", "cause": "\(failure)"])
       }
@@ -214,16 +149,19 @@ final class ReplicaDirectory: DiskKnowledge {
   }
 
   private func delete(_ place: TopicPartition, in id: UUID128) {
-    guard let folder = folders[id] else { return handle(.removed(place, folder: id)) }
-    workers.run(loop) {
-      Result { () throws(LogFailure) in try folder.delete(place) }
-    } completion: { [weak self, logger] outcome in
-      self?.handle(.removed(place, folder: id))
+    guard !isClosed, let keeper = keepers[id] else { return handle(.removed(place, folder: id)) }
+    keeper.run { folder throws(LogFailure) in
+      try folder.delete(place)
+    } completion: { [weak self, logger, loop] outcome in
       switch outcome {
       case .success: logger.info("replica deleted", ["partition": "\(place)"])
       case .failure(let failure):
         logger.error("replica not deleted", ["partition": "\(place)", "cause": "\(failure)"])
+        guard failure.isPassing else { break }
+        loop.schedule(after: Self.deletionPause) { self?.delete(place, in: id) }
+        return
       }
+      self?.handle(.removed(place, folder: id))
     }
   }
 }

@@ -68,12 +68,12 @@ struct FeedCalls {
   /// Refuses a node that has followed newer or different metadata: it must not take this coordinator's for a
   /// continuation.
   private func checkHistory(_ next: MetadataOffset, _ last: [UInt8], _ image: MetadataImage) async throws {
-    var isContinued = next <= image.endOffset
-    if isContinued, next > .zero, !last.isEmpty {
-      let own = try await host.run { $0.committedRecords(from: MetadataOffset(next.rawValue - 1), limit: 1)?.first }
-      isContinued = own.map { $0 == last } ?? true
+    let (own, isFromBackup) = try await host.run { host in
+      (host.committedRecords(from: MetadataOffset(next.rawValue - 1), limit: 1)?.first, host.isFromBackup)
     }
-    guard isContinued else {
+    let isSame = own == nil || last.isEmpty ? !isFromBackup : own == last
+    guard next == .zero || (next <= image.endOffset && isSame) else {
+      host.execute { $0.noteBackup() }
       throw Refusal(
         .clusterMismatch,
         "the node has newer metadata than this coordinator, whose data folder may have been replaced by an older one; "

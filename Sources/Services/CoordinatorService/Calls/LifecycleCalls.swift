@@ -83,7 +83,8 @@ struct LifecycleCalls {
       BrokerHeartbeat(
         id: BrokerID(request.brokerID), epoch: BrokerEpoch(request.brokerEpoch),
         appliedEndOffset: MetadataOffset(request.metadataOffset), wantsShutdown: request.wantShutdown,
-        folderFaults: faults, damaged: try damaged(request.damagedLogs), sizes: try sizes(request.partitionSizes)))
+        folderFaults: faults, damaged: try damaged(request.damagedLogs), sizes: try sizes(request.partitionSizes),
+        roomBytes: request.roomBytes.map { Int($0) }))
     progress.note(.broker(BrokerID(request.brokerID)), appliedEnd: MetadataOffset(request.metadataOffset))
     // The broker may stop once the other nodes know the new leaders, so that neither they nor their callers come back
     // to it.

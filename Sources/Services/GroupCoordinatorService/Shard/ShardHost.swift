@@ -243,7 +243,7 @@ final class ShardHost {
     pending = []
     metrics.reloads.add()
     logger.once(
-      key: "shard \(log.shard) \(refusal.message)", .warning, "shard loaded anew",
+      key: "shard \(log.shard) \(refusal.reason)", .warning, "shard loaded anew",
       ["shard": "\(log.shard)", "cause": "\(refusal.message)"])
     handle(.lost(Refusal(.coordinatorNotAvailable, "shard \(log.shard) is being reloaded: \(refusal.message)")))
     let expected = generation

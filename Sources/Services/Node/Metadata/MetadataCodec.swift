@@ -110,7 +110,7 @@ public enum MetadataCodec {
         Wire.DamagedReplica(
           brokerID: $0.broker.rawValue, lastEpoch: $0.end.lastEpoch?.rawValue ?? -1,
           endOffset: $0.end.endOffset.rawValue)
-      })
+      }, inDoubt: state.isInDoubt)
   }
 
   private static func wire(_ availability: BrokerAvailability) -> Wire.BrokerAvailabilityState {

@@ -156,7 +156,8 @@ extension MetadataCodec {
       },
       target: message.targetReplicas.map { BrokerID($0) }, adding: message.addingReplicas.map { BrokerID($0) },
       leader: message.leaderID.map { BrokerID($0) },
-      leaderEpoch: LeaderEpoch(message.leaderEpoch), epoch: PartitionEpoch(message.partitionEpoch))
+      leaderEpoch: LeaderEpoch(message.leaderEpoch), epoch: PartitionEpoch(message.partitionEpoch),
+      isInDoubt: message.inDoubt)
     return (place, state)
   }
 

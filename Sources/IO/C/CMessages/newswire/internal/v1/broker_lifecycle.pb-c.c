@@ -1305,7 +1305,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__register_broker_respons
   (ProtobufCMessageInit) newswire__internal__v1__register_broker_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_request__field_descriptors[8] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_request__field_descriptors[9] =
 {
   {
     "broker_id",
@@ -1403,6 +1403,18 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_r
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "room_bytes",
+    9,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, _room_bytes_case),
+    offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, room_bytes),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_ONEOF,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__internal__v1__broker_heartbeat_request__field_indices_by_name[] = {
   1,   /* field[1] = broker_epoch */
@@ -1412,12 +1424,13 @@ static const unsigned newswire__internal__v1__broker_heartbeat_request__field_in
   5,   /* field[5] = full_folder_ids */
   2,   /* field[2] = metadata_offset */
   7,   /* field[7] = partition_sizes */
+  8,   /* field[8] = room_bytes */
   3,   /* field[3] = want_shutdown */
 };
 static const ProtobufCIntRange newswire__internal__v1__broker_heartbeat_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__broker_heartbeat_request__descriptor =
 {
@@ -1427,7 +1440,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__broker_heartbeat_reques
   "Newswire__Internal__V1__BrokerHeartbeatRequest",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__BrokerHeartbeatRequest),
-  8,
+  9,
   newswire__internal__v1__broker_heartbeat_request__field_descriptors,
   newswire__internal__v1__broker_heartbeat_request__field_indices_by_name,
   1,  newswire__internal__v1__broker_heartbeat_request__number_ranges,

@@ -1886,7 +1886,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__replica_placement__desc
   (ProtobufCMessageInit) newswire__internal__v1__replica_placement__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__partition_record__field_descriptors[11] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__partition_record__field_descriptors[12] =
 {
   {
     "topic_id",
@@ -2020,11 +2020,24 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__partition_record__
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "in_doubt",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__PartitionRecord, in_doubt),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__internal__v1__partition_record__field_indices_by_name[] = {
   9,   /* field[9] = adding_replicas */
   10,   /* field[10] = damaged_replicas */
   7,   /* field[7] = eligible_leaders */
+  11,   /* field[11] = in_doubt */
   6,   /* field[6] = in_sync_replicas */
   3,   /* field[3] = leader_epoch */
   2,   /* field[2] = leader_id */
@@ -2037,7 +2050,7 @@ static const unsigned newswire__internal__v1__partition_record__field_indices_by
 static const ProtobufCIntRange newswire__internal__v1__partition_record__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__partition_record__descriptor =
 {
@@ -2047,7 +2060,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__partition_record__descr
   "Newswire__Internal__V1__PartitionRecord",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__PartitionRecord),
-  11,
+  12,
   newswire__internal__v1__partition_record__field_descriptors,
   newswire__internal__v1__partition_record__field_indices_by_name,
   1,  newswire__internal__v1__partition_record__number_ranges,

@@ -291,6 +291,7 @@ struct  Newswire__Internal__V1__PartitionRecord
   int32_t *adding_replicas;
   size_t n_damaged_replicas;
   Newswire__Internal__V1__DamagedReplica **damaged_replicas;
+  protobuf_c_boolean in_doubt;
   Newswire__Internal__V1__PartitionRecord__LeaderPresenceCase leader_presence_case;
   union {
     int32_t leader_id;
@@ -298,7 +299,7 @@ struct  Newswire__Internal__V1__PartitionRecord
 };
 #define NEWSWIRE__INTERNAL__V1__PARTITION_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__partition_record__descriptor) \
-    , {0,NULL}, 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NEWSWIRE__INTERNAL__V1__PARTITION_RECORD__LEADER_PRESENCE__NOT_SET, {0} }
+    , {0,NULL}, 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0, NEWSWIRE__INTERNAL__V1__PARTITION_RECORD__LEADER_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__Internal__V1__DamagedReplica

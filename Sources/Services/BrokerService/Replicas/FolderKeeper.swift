@@ -1,0 +1,121 @@
+internal import DiskIO
+internal import Model
+internal import Observability
+internal import Runtime
+internal import SegmentedLog
+
+/// Does the slow work in one disk folder, and watches its disk. Each folder has threads of its own, so that a disk that
+/// hangs holds up no other. Belongs to the first loop.
+final class FolderKeeper {
+  /// Logs are opened in up to `workersCount` jobs at once, each with up to `openedTogetherMax` logs.
+  private static let workersCount = 4
+  private static let openedTogetherMax = 64
+  private static let check = Duration.seconds(1)
+  private static let asideCheck = Duration.seconds(3600)
+  /// A disk hangs if a write outlasts this many checks. Unlike a time, their number does not grow while the process is
+  /// paused.
+  private static let hangingChecks = 7
+  /// A full folder counts as having space again when this much is free, or a twentieth of a small disk.
+  private static let roomMin = 64 << 20
+
+  let folder: LogFolder
+  /// Called with the outcome of `open`.
+  var onOpened: (TopicPartition, Result<OpenedLog, LogFailure>) -> Void = { _, _ in }
+  private let health: DiskHealth
+  private let logger: Logger
+  private let loop: EventLoop
+  private let workers = FolderWorkers(count: workersCount)
+  private var unopened: ArraySlice<(partition: TopicPartition, configuration: LogConfiguration)> = []
+  private var openingCount = 0
+  private var isTidying = false
+  private var timers: [LoopTimer] = []
+
+  init(_ folder: LogFolder, health: DiskHealth, logger: Logger, loop: EventLoop) {
+    self.folder = folder
+    self.health = health
+    self.logger = logger
+    self.loop = loop
+  }
+
+  /// Starts the periodic checks.
+  func start() {
+    timers = [
+      loop.schedule(every: Self.check) { [weak self] in self?.checkDisk() },
+      loop.schedule(every: Self.asideCheck) { [weak self] in self?.removeOldAside() },
+    ]
+  }
+
+  /// Begins no more work of its own.
+  func close() {
+    for timer in timers { timer.cancel() }
+    unopened = []
+  }
+
+  /// Runs `work` on one of the folder's threads, then `completion` on the loop. An error of the disk fails the folder.
+  func run<Answer: Sendable>(
+    _ work: @escaping @Sendable (LogFolder) throws(LogFailure) -> Answer,
+    completion: @escaping (Result<Answer, LogFailure>) -> Void
+  ) {
+    workers.run(loop) { [folder] in
+      Result { () throws(LogFailure) in try work(folder) }
+    } completion: { [health, folder] outcome in
+      if case .failure(let failure) = outcome, case .disk = failure { health.failed(folder.id, failure) }
+      completion(outcome)
+    }
+  }
+
+  /// Opens or creates a log, together with others: there may be thousands.
+  func open(_ place: TopicPartition, _ configuration: LogConfiguration) {
+    unopened.append((place, configuration))
+    openNext()
+  }
+
+  private func openNext() {
+    guard openingCount < Self.workersCount, !unopened.isEmpty else { return }
+    let next = Array(unopened.prefix(Self.openedTogetherMax))
+    unopened = unopened.dropFirst(next.count)
+    if unopened.isEmpty { unopened = [] }
+    openingCount += 1
+    workers.run(loop) { [folder] in
+      folder.open(mostlyNew: next, now: wallClock())
+    } completion: { [weak self] outcomes in
+      guard let self else { return }
+      openingCount -= 1
+      for (log, outcome) in zip(next, outcomes) { onOpened(log.partition, outcome) }
+      openNext()
+    }
+  }
+
+  // MARK: Checks
+
+  private func checkDisk() {
+    guard health.failure(of: folder.id) == nil else { return }
+    health.note(folder.id, isHanging: folder.lookForStuckWrite() >= Self.hangingChecks)
+    guard !isTidying, health.problem(of: folder.id) != nil || !folder.hasReserve || folder.hasUnnotedRemovals else {
+      return
+    }
+    isTidying = true
+    run(Self.tidy) { [weak self] outcome in
+      guard let self else { return }
+      isTidying = false
+      if case .success(true) = outcome { health.hasRoom(folder.id) }
+    }
+  }
+
+  /// Catches up on what takes space. Returns false if there is too little.
+  @Sendable private static func tidy(_ folder: LogFolder) throws(LogFailure) -> Bool {
+    let space = try folder.space()
+    guard space.free >= min(roomMin, space.total / 20) else { return false }
+    folder.keepReserve()
+    try folder.noteRemoved()
+    return true
+  }
+
+  private func removeOldAside() {
+    run { folder throws(LogFailure) in
+      try folder.removeOldAside()
+    } completion: { [logger] outcome in
+      if case .failure(let failure) = outcome { logger.error("replicas not removed", ["cause": "\(failure)"]) }
+    }
+  }
+}

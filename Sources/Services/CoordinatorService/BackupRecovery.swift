@@ -1,0 +1,53 @@
+internal import ClusterMetadata
+internal import Glibc
+internal import Model
+internal import Node
+internal import Observability
+
+/// The file with which an operator marks a coordinator's data folder as a backup.
+struct BackupMark: Sendable {
+  private let path: String
+
+  init(in folder: String) { path = folder + "/backup" }
+
+  var isPresent: Bool { access(path, F_OK) == 0 }
+
+  /// Call it once the recovery is in the metadata. If the file stays, the next start recovers once more.
+  func remove(_ logger: Logger) {
+    guard unlink(path) != 0, errno != ENOENT else { return }
+    logger.warning("file not removed; delete it by hand", ["file": "\(path)"])
+  }
+}
+
+/// Brings back a cluster whose metadata is older than its logs.
+struct BackupRecovery: Sendable {
+  private static let pause = Duration.milliseconds(500)
+
+  let metadata: MetadataRequests
+  let logEnds: LogEndQuery
+  let view: MetadataView
+  let logger: Logger
+
+  /// Elects leaders for partitions in doubt, until the task is cancelled.
+  func resolveDoubts() async throws {
+    while true {
+      let image = view.image
+      let doubted = image.partitions(where: \.isInDoubt).map(\.place)
+      if doubted.isEmpty { _ = try await view.image(after: image.endOffset) } else { await elect(doubted, in: image) }
+      try await Task.sleep(for: Self.pause)
+    }
+  }
+
+  private func elect(_ doubted: [TopicPartition], in image: MetadataImage) async {
+    let ends = await logEnds.ofReplicas(of: doubted, in: image)
+    let targets = doubted.map { ElectLeaders.Target(topic: .id($0.topic), partition: $0.partition) }
+    // What fails is still in doubt in the next round.
+    _ = try? await metadata.electLeaders(ElectLeaders(partitions: targets, kind: .comparing(ends)))
+    let left = view.image.partitions(where: \.isInDoubt).count
+    guard left > 0 else { return }
+    logger.once(
+      key: "in doubt", .warning,
+      "partitions wait for all their brokers, to compare logs; `newswire partitions elect --unclean` does without",
+      ["partitions": .init(left)])
+  }
+}

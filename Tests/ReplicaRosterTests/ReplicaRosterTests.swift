@@ -1,0 +1,161 @@
+import ClusterMetadata
+import Model
+import ReplicaRoster
+import SegmentedLog
+import Testing
+
+private let (first, second, absent) = (UUID128(high: 0, low: 1), UUID128(high: 0, low: 2), UUID128(high: 0, low: 3))
+private let place = TopicPartition(topic: UUID128(high: 7, low: 7), partition: PartitionIndex(0))
+private let rot = LogFailure.damaged(file: "manifest", position: 0, finding: "rot")
+
+/// Broker 1 with two disk folders. It tells its effects in words, with folders by number.
+private struct Host: DiskKnowledge {
+  var held: Set<UUID128> = []
+  var damage: ReplicaDamage?
+  private var roster: ReplicaRoster<Void>
+
+  init(copiesIn folders: UUID128...) {
+    let found = folders.map { FoundReplica(place: place, folder: $0, outcome: .success(())) }
+    roster = ReplicaRoster(broker: BrokerID(1), folders: [first, second], found: found)
+    handle(.registered(BrokerEpoch(5)))
+  }
+
+  func damage(of place: TopicPartition) -> ReplicaDamage? { damage }
+  func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool { held.contains(folder) }
+
+  /// Tells of metadata in which broker 2 leads, and this broker has its replica in `folder`, or none.
+  @discardableResult
+  mutating func assign(_ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5) throws
+    -> [String]
+  {
+    let own = folder.map { [ReplicaPlace(broker: BrokerID(1), folder: $0)] } ?? []
+    let state = PartitionState(
+      replicas: own + [ReplicaPlace(broker: BrokerID(2), folder: nil)],
+      isr: (inSync ? own.map(\.broker) : []) + [BrokerID(2)], leader: BrokerID(2), leaderEpoch: LeaderEpoch(epoch),
+      epoch: .zero)
+    let broker = BrokerRegistration(
+      id: BrokerID(1), epoch: BrokerEpoch(registration), incarnation: first, listeners: [], rack: nil, folders: [],
+      version: "")
+    let records: [MetadataRecord] = [
+      .brokerRegistered(broker), .topicCreated(place.topic, try TopicName("news"), overrides: [:]),
+      .partitionCreated(place, state),
+    ]
+    return handle(.metadataChanged(MetadataImage(snapshot: records, endOffset: .zero)))
+  }
+
+  @discardableResult
+  mutating func handle(_ event: ReplicaRoster<Void>.Event) -> [String] {
+    let disks = self
+    return roster.handle(event, disks).compactMap { perform($0) }
+  }
+
+  private mutating func perform(_ effect: ReplicaRoster<Void>.Effect) -> String? {
+    switch effect {
+    case .resignAll: return "resign"
+    case .open(_, let folder): return "open \(folder.low)"
+    case .serve(_, _, let folder): return "serve \(folder.low)"
+    case .update: return "update"
+    case .refuse: return "refuse"
+    case .reportLoss: return "lost"
+    case .noteMisplaced: return "misplaced"
+    case .retry: return "retry"
+    case .quarantine(_, let folder): return "quarantine \(folder.low)"
+    case .putAside(_, let folder): return "put aside \(folder.low)"
+    case .delete(_, let folder, _): return "delete \(folder.low)"
+    case .noteDamage(_, let found): damage = damage ?? found
+    case .forgetDamage: damage = nil
+    case .applied, .reportFailure: break
+    }
+    return nil
+  }
+}
+
+@Suite("The replicas of a broker")
+struct ReplicaRosterTests {
+  @Test("a replica is created, told of changes only, and deleted")
+  func life() throws {
+    var host = Host()
+    #expect(try host.assign(second) == ["open 2"])
+    #expect(host.handle(.opened(place, .success(()))) == ["serve 2"])
+    #expect(try host.assign(second) == [])
+    #expect(try host.assign(second, epoch: 1) == ["update"])
+    #expect(try host.assign(nil) == ["delete 2"])
+  }
+
+  @Test("only metadata with the current registration counts")
+  func registrations() throws {
+    var host = Host(copiesIn: first)
+    #expect(try host.assign(first, registration: 4) == [])
+    #expect(try host.assign(first) == ["serve 1"])
+    #expect(try host.assign(first, registration: 6) == [])
+    #expect(host.handle(.registered(BrokerEpoch(6))) == ["resign", "update"])
+  }
+
+  @Test("what was found at the start is never deleted")
+  func found() throws {
+    var (unknown, twice) = (Host(copiesIn: first), Host(copiesIn: first, second))
+    #expect(try unknown.assign(nil) == ["put aside 1"])
+    #expect(try twice.assign(second) == ["put aside 1", "serve 2"])
+  }
+
+  @Test("a copy in another folder is used only if others count on it", arguments: [true, false])
+  func misplaced(inSync: Bool) throws {
+    var host = Host(copiesIn: first)
+    #expect(
+      try host.assign(second, inSync: inSync) == (inSync ? ["serve 1", "misplaced"] : ["put aside 1", "open 2"]))
+  }
+
+  @Test("nothing stands in for a missing log that others count on", arguments: [true, false])
+  func missing(inSync: Bool) throws {
+    var host = Host(copiesIn: first)
+    host.held = [second]
+    #expect(try host.assign(second, inSync: inSync) == ["put aside 1"] + (inSync ? ["refuse"] : ["lost", "open 2"]))
+    #expect((host.damage != nil) == inSync)
+  }
+
+  @Test("a replica in an absent folder waits until it is given another one")
+  func absentFolder() throws {
+    var host = Host()
+    #expect(try host.assign(absent) == ["refuse"])
+    #expect(try host.assign(first, inSync: false) == ["open 1"])
+  }
+
+  @Test("a damaged replica begins anew once it is out of sync in a later epoch")
+  func mending() throws {
+    var host = Host()
+    try host.assign(first)
+    #expect(host.handle(.opened(place, .failure(rot))) == ["refuse"])
+    #expect(try host.assign(first, inSync: false) == [])
+    #expect(try host.assign(first, epoch: 1) == [])
+    #expect(try host.assign(first, inSync: false, epoch: 1) == ["quarantine 1"])
+    #expect(host.handle(.quarantined(place, .success(()))) == ["open 1"])
+    #expect(host.damage == nil)
+  }
+
+  @Test("a new registration lets it begin anew only with its own metadata")
+  func mendingAfterRegistration() throws {
+    var host = Host()
+    try host.assign(first, inSync: false)
+    host.handle(.opened(place, .failure(rot)))
+    host.handle(.registered(BrokerEpoch(6)))
+    #expect(host.handle(.damageNoted(place)) == [])
+    #expect(try host.assign(first, inSync: false, registration: 6) == ["quarantine 1"])
+  }
+
+  @Test("a full disk puts creation off")
+  func fullDisk() throws {
+    var host = Host()
+    try host.assign(first)
+    #expect(host.handle(.opened(place, .failure(.diskFull(operation: "", file: "")))) == ["refuse", "retry"])
+    #expect(host.handle(.retryDue(place)) == ["open 1"])
+  }
+
+  @Test("a replica that goes and returns while it is opened is deleted first")
+  func returning() throws {
+    var host = Host()
+    try host.assign(first)
+    #expect(try host.assign(nil) + host.assign(second, inSync: false) == [])
+    #expect(host.handle(.opened(place, .success(()))) == ["delete 1"])
+    #expect(host.handle(.removed(place, folder: first)) == ["open 2"])
+  }
+}
