@@ -263,9 +263,8 @@ final class ConsumeSession {
     {
       return isWrong(partition, on: stream, finding)
     }
-    let epoch = answer.nextOffset <= answer.highWatermark ? answer.leaderEpoch : nil
     let isWanted = plan.received(
-      partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: epoch, isEnd: answer.end)
+      partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith, isEnd: answer.end)
     guard isWanted else { return }
     if known == nil { noteStart(of: partition, answer, on: stream) }
     stream.positions[partition] = answer.nextOffset

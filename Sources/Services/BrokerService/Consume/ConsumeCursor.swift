@@ -193,8 +193,7 @@ final class ConsumeCursor {
       lostSince = nil
       start = .offset(Offset(answer.nextOffset))
       hasAnswered = true
-      // With it, the next replica can tell if an unclean election has lost what was read.
-      leaderEpoch = answer.nextOffset <= answer.highWatermark ? LeaderEpoch(answer.leaderEpoch) : nil
+      leaderEpoch = answer.epochToResumeWith.map { LeaderEpoch($0) }
       owner?.took(.answer(ended(answer)), self)
     case .waiting:
       isWaiting = source != nil
