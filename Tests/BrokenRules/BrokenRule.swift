@@ -22,6 +22,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
   case swapsUnsynced = "a cleaned segment takes the place of others before it is synced"
   case deletesAlone = "records count as deleted when the leader alone has given them up"
   case feedsWhoMissedMarks = "a follower goes on behind tombstones that are gone"
+  case takesMissingForNew = "a log that has vanished is taken for one that was never created"
 
   /// The wiring that breaks the rule.
   func wiring() -> Wiring {
@@ -41,12 +42,14 @@ enum BrokenRule: String, CaseIterable, Sendable {
     case .swapsUnsynced: SwapsUnsynced()
     case .deletesAlone: DeletesAlone()
     case .feedsWhoMissedMarks: FeedsWhoMissedMarks()
+    case .takesMissingForNew: TakesMissingForNew()
     }
   }
 
   /// The plan of the runs that should detect it.
   var plan: HistoryPlan {
     var plan = HistoryPlan()
+    if self == .takesMissingForNew { plan.faults = [.vanish, .kill] }
     guard self == .ignoresBrokerEpoch else { return plan }
     // Replicas are lost and come back with less data, while messages about their earlier state are still in transit.
     plan.faults = [.flip, .disk, .kill, .pause, .oneway, .slow, .delay, .reorder]
@@ -184,6 +187,10 @@ private final class RemovesMarksAtOnce: Wiring {
 
 private final class SwapsUnsynced: Wiring {
   override var syncsCleanedSegments: Bool { false }
+}
+
+private final class TakesMissingForNew: Wiring {
+  override var listsReplicas: Bool { false }
 }
 
 private final class DeletesAlone: Wiring {

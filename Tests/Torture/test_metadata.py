@@ -1,6 +1,7 @@
 """A coordinator that has lost metadata must not make brokers lose records."""
 
 import shutil
+import time
 
 import pytest
 
@@ -38,11 +39,12 @@ def test_a_backup_elects_the_most_complete_replica_and_gives_no_number_twice(clu
     early = (COORDINATOR, "broker-3")
     for machine in early:
         cluster.start(machine)
-    until("the outdated broker", lambda: all(3 not in p.offline_replicas for p in cluster.partitions(TOPIC)))
+    until("the outdated broker", lambda: cluster.log("broker-3").read_text().count('"registered"') > 1)
+    time.sleep(0.5)
     for machine in set(MACHINES) - set(early):
         cluster.start(machine)
     produce(cluster, "after")
-    until("leaders", lambda: all(cluster.leaders()))
+    until("leaders", lambda: cluster.is_serving() and all(cluster.leaders()))
     cluster.wait_until_equal()
     writer.verify()
     assert {"before", "after"} <= set(cluster.words("consume", TOPIC, "--group", "g", "--until-end").splitlines())

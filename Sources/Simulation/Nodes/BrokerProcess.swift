@@ -130,7 +130,7 @@ final class BrokerProcess: MetadataFollower {
     guard let epoch else { return }
     let heartbeat = BrokerHeartbeat(
       id: id, epoch: epoch, appliedEndOffset: image.endOffset, wantsShutdown: onStopped != nil,
-      folderFaults: FolderFaults(failed: directory.failedFolders),
+      folderFaults: directory.faults,
       damaged: directory.damages.mapValues(\.found))
     ask(.brokerHeartbeat(heartbeat)) { [self] answer in
       if case .success(.brokerHeartbeat(let reply))? = answer, reply.mayShutDown, self.epoch == epoch {

@@ -13,7 +13,7 @@ final class SimulatedDirectory: DiskKnowledge {
   private(set) var replicas: [TopicPartition: BrokerReplica] = [:]
   /// Replicas that hold less than they once did.
   private(set) var damages: [TopicPartition: ReplicaDamage] = [:]
-  private(set) var failedFolders: Set<UUID128> = []
+  private var failedFolders: Set<UUID128> = []
   private unowned let broker: BrokerProcess
   private let world: World
   private var roster: Roster
@@ -54,7 +54,9 @@ final class SimulatedDirectory: DiskKnowledge {
 
   func damage(of place: TopicPartition) -> ReplicaDamage? { damages[place] }
 
-  func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool { self[folder]?.held.contains(place) ?? false }
+  func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool {
+    world.wiring.listsReplicas && self[folder]?.held.contains(place) == true
+  }
 
   private subscript(id: UUID128) -> SimulatedFolder? { folders.first { $0.id == id } }
 
@@ -131,6 +133,12 @@ final class SimulatedDirectory: DiskKnowledge {
   }
 
   // MARK: Faults
+
+  /// The folders that have failed, or have hardly any room.
+  var faults: FolderFaults {
+    let full = folders.filter { $0.disks.values.contains { $0.bytesMax < .max && $0.bytesMax - $0.usedBytes < 200 } }
+    return FolderFaults(failed: failedFolders, full: Set(full.map(\.id)))
+  }
 
   /// Marks a replica as damaged and tells the coordinator.
   func report(_ damage: ReplicaDamage, of place: TopicPartition) {

@@ -45,7 +45,9 @@ final class SimulationSeries: Sendable {
 
   private func work() {
     while let seed = nextSeed() {
-      let report = History(seed: seed, plan: plan).run()
+      let report = TrapNotice.with("the history with seed \(seed) has trapped") {
+        History(seed: seed, plan: plan).run()
+      }
       outcome.withLock { outcome in
         outcome.totals.add(report)
         if report.violation != nil, outcome.failure.map({ report.seed < $0.seed }) ?? true { outcome.failure = report }
