@@ -14,7 +14,7 @@ struct BalanceTests {
     for (broker, room) in zip(cluster.image.brokers, [0] + rooms) {
       let heartbeat = BrokerHeartbeat(
         id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset,
-        sizes: Dictionary(uniqueKeysWithValues: zip(places, sizes)), roomBytes: room)
+        sizes: Dictionary(uniqueKeysWithValues: zip(places, sizes).filter { $1 > 0 }), roomBytes: room)
       try cluster.ask(.brokerHeartbeat(heartbeat))
     }
     try cluster.pass(policy.balancePause)
@@ -26,6 +26,11 @@ struct BalanceTests {
   @Test("a broker gets no more than it has room for, and others get the rest")
   func room() throws {
     #expect(try moves(sizes: Array(repeating: 30, count: 12), rooms: [40, 1000]).map(\.to).sorted() == [2, 3, 3, 3])
+  }
+
+  @Test("replicas that are too small to be reported move too")
+  func unreported() throws {
+    #expect(try moves(sizes: Array(repeating: 0, count: 20), rooms: [1000]).count == 4)
   }
 
   @Test("a new broker is not filled up with empty replicas")

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Model
 import Testing
 
@@ -36,6 +37,18 @@ struct LedSizesTests {
     #expect(sizes.takeNews() == [place(0): 1000])
     sizes.note([place(1): nil as Int?])
     for _ in 0..<70 { #expect(sizes.takeNews().isEmpty) }
+  }
+
+  @Test("is told at once to a coordinator that has started anew")
+  func newCoordinator() {
+    let sizes = LedSizes()
+    sizes.note([place(0): 50 << 20])
+    let counts = [1, 1, 2].map { (start: Int64) in
+      sizes.note(coordinators: [.init(id: CoordinatorID(1), listeners: [], version: "", registeredAt: Timestamp(start))]
+      )
+      return sizes.takeNews().count
+    }
+    #expect(counts == [1, 0, 1])
   }
 
   @Test("is too much for one heartbeat with thousands, and comes with the next ones")

@@ -38,6 +38,7 @@ struct Balance: Sendable {
 
 /// What brokers have last reported about their disks, in bytes.
 struct DiskUse: Sendable {
+  /// Small partitions are not reported.
   var sizes: [TopicPartition: Int] = [:]
   /// How much each broker can take.
   var rooms: [BrokerID: Int] = [:]
@@ -45,7 +46,7 @@ struct DiskUse: Sendable {
   func size(of place: TopicPartition) -> Int { sizes[place] ?? 0 }
 
   func hasRoom(for place: TopicPartition, on broker: BrokerID) -> Bool {
-    rooms[broker].map { sizes[place] ?? .max <= $0 } ?? true
+    size(of: place) <= rooms[broker] ?? .max
   }
 }
 

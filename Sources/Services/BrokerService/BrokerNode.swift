@@ -175,7 +175,10 @@ public final class BrokerNode: NodeService {
     directory.execute { [progress, index = lanes.all.count] directory in
       directory.onApplied = { if progress.note(index, $0) { membership.sendHeartbeatSoon() } }
     }
-    environment.view.observe(on: directory.loop) { [directory] in directory.value.handle(.metadataChanged($0)) }
+    environment.view.observe(on: directory.loop) { [directory, sizes] image in
+      directory.value.handle(.metadataChanged(image))
+      sizes.note(coordinators: image.coordinators)
+    }
     health.onChange { [lanes, directory] in
       for lane in lanes.all { lane.execute { $0.leaveFailedFolders() } }
       directory.enqueue { $0.mendDamagedSoon() }

@@ -1,3 +1,4 @@
+internal import ClusterMetadata
 internal import Model
 internal import Synchronization
 
@@ -12,11 +13,12 @@ final class LedSizes: Sendable {
     /// The sizes last reported to the coordinator.
     var told: [TopicPartition: Int] = [:]
     var callsLeft = 0
+    var coordinators: [CoordinatorRegistration] = []
   }
 
   /// How often each lane reports its partitions' sizes.
   static let interval = Duration.seconds(5)
-  /// All sizes are sent again after this many heartbeats, because another coordinator may have become active.
+  /// All sizes are sent again after this many heartbeats, because some may have been lost.
   private static let callsMax = 60
   private static let toldMax = 2_000
   /// Smaller differences are not worth reporting.
@@ -36,6 +38,11 @@ final class LedSizes: Sendable {
         }
       }
     }
+  }
+
+  /// Has all sizes sent again if a coordinator has started anew, before it takes large partitions for small ones.
+  func note(coordinators: [CoordinatorRegistration]) {
+    state.withLock { if $0.coordinators != coordinators { ($0.coordinators, $0.callsLeft) = (coordinators, 0) } }
   }
 
   /// The changes to send with the next heartbeat.

@@ -454,8 +454,10 @@ final class LocalPartition {
     if case .deleted = failure { return failure.refusal(state.name) }
     if case .closed = failure { return failure.refusal(state.name) }
     lane.metrics.logErrors.add()
+    // One error of a disk fails all its logs.
+    let key = failure.reason == .diskFailed ? "log \(failure)" : "log \(place) \(failure)"
     lane.logger.once(
-      key: "log \(place) \(failure)", .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
+      key: key, .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
     let refusal = failure.refusal(state.name)
     switch failure {
     case .disk: lane.health.failed(folder, failure)
