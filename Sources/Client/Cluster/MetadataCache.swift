@@ -82,6 +82,12 @@ struct MetadataCache {
     return changes
   }
 
+  /// True if the update is newer, and has other brokers active. Addresses do not count: they vary with the listener.
+  func isBehind(_ update: Update) -> Bool {
+    func active(_ nodes: [Node]) -> Set<Int32> { Set(nodes.filter { $0.role == .broker && $0.isActive }.map(\.id)) }
+    return update.offset ?? .min > nodesOffset && active(update.nodes) != active(nodes)
+  }
+
   /// Removes a topic that a node does not know. That node may be behind, so the topic may return.
   mutating func drop(_ topic: String) {
     guard let known = topics.removeValue(forKey: topic) else { return }

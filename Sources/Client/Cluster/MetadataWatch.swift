@@ -80,9 +80,9 @@ final class MetadataWatch {
     ) { result in
       let (watch, link) = me.value
       guard case .success(let response) = result, !link.isClosed else { return }
-      let known = link.cache.nodes
-      link.apply(.init(response.message))
-      guard link.cache.nodes != known else { return }
+      let update = MetadataCache.Update(response.message)
+      guard link.cache.isBehind(update) else { return }
+      link.apply(update)
       link.replaceInformant(link.informant, by: other)
       watch.open()
     }
