@@ -86,6 +86,8 @@ public final class SimulatedDisk: LogStorage {
   private(set) var spoiled: [LogPosition: [UInt8]] = [:]
   /// True if bits have flipped in data that cannot be rebuilt: batches or the manifest.
   private(set) var isSpoiled = false
+  /// True if these files have been put aside or unmounted, so that their broker may have held more in another copy.
+  var mayBeOutdated = false
 
   /// The unit of writes in a power failure, in bytes. A torn sector keeps its beginning, in multiples of `sectorPiece`.
   public static let sector = 512

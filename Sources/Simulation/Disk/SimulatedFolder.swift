@@ -40,6 +40,7 @@ final class SimulatedFolder {
   /// Removes a replica until the next start.
   func putAside(_ place: TopicPartition) {
     aside[place] = disks.removeValue(forKey: place)
+    aside[place]?.mayBeOutdated = true
     held.remove(place)
   }
 

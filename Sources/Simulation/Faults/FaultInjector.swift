@@ -231,6 +231,7 @@ final class FaultInjector {
     else { return nil }
     let words = kill(machine, &chance)
     folder.isMounted = false
+    for disk in folder.disks.values { disk.mayBeOutdated = true }
     let duration = chance.milliseconds(1500...9000)
     world.after(duration, nil) { [unowned cluster] in cluster.mountAll(of: machine) }
     return "\(words), and lacks its disk \(folder.id) for \(duration)"

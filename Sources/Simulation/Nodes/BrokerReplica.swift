@@ -295,6 +295,7 @@ final class BrokerReplica {
       comparedTo = min(comparedTo, start)
     case .syncLog: storage.sync()
     case .moveLogStart(let start): storage.deleteRecords(before: start, now: broker.timestamp)
+    case .reportDamage(let refusal) where storage.disk.mayBeOutdated: reportDamage(refusal)
     case .reportDamage(let refusal): found(.damaged(file: "\(place)", position: 0, finding: refusal.message))
     }
   }

@@ -456,8 +456,7 @@ final class LocalPartition {
     lane.metrics.logErrors.add()
     // One error of a disk fails all its logs.
     let key = failure.reason == .diskFailed ? "log \(failure)" : "log \(place) \(failure)"
-    lane.logger.once(
-      key: key, .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
+    lane.logger.once(key: key, .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
     let refusal = failure.refusal(state.name)
     switch failure {
     case .disk: lane.health.failed(folder, failure)
