@@ -62,7 +62,8 @@ struct JournalTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    for index in Int32(0)..<3 { _ = try await bench.open(folder, index).append([batch()]) }
+    let log = try await bench.open(folder)
+    for _ in 0..<3 { _ = try await log.append([batch()]) }
     let next = try withoutPower(bench)
     defer { next.stop() }
     let file = URL(fileURLWithPath: "\(next.path)/\(try #require(try journals(of: next).first).name)")
@@ -72,6 +73,9 @@ struct JournalTests {
     try next.folder().release()
     let again = try next.folder()
     #expect(again.hasLostWrites == (group < 2))
+    #expect(
+      try again.open(Workbench.partition(0), configuration: LogConfiguration(), now: Timestamp(0)).logEndOffset
+        == Offset(Int64(group)))
     try again.confirm(again.id, epoch: 1)
     #expect(!again.hasLostWrites)
   }

@@ -79,3 +79,13 @@ def test_a_damaged_copy_in_another_folder_does_not_count_against_the_replica(sto
         (shutil.copytree(log, elsewhere(log)) / "manifest").write_bytes(b"rotten")
     cluster.start(LAST)
     writer.verify()
+
+
+def test_a_replica_that_cannot_be_deleted_leaves_its_disk_in_use(stopped):
+    cluster, writer, logs = stopped
+    cluster.start(LAST)
+    writer.verify()
+    (logs[0] / "foreign").mkdir()
+    cluster.words("topics", "delete", TOPIC)
+    until("the attempt", lambda: "replica not deleted" in cluster.log(LAST).read_text())
+    assert "disk folder failed" not in cluster.log(LAST).read_text()

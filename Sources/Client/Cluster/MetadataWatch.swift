@@ -25,6 +25,8 @@ final class MetadataWatch {
   /// The node of the stream, and the one that it was last compared with.
   private var watched: NodeAddress
   private var compared: NodeAddress
+  /// The nodes as the stream has described them. The client may know better from an earlier one.
+  private var described = MetadataCache()
   private var failures = 0
   private var random = SystemRandom()
   private let pause = RetryPause(initial: .milliseconds(100), longest: .seconds(5))
@@ -61,6 +63,7 @@ final class MetadataWatch {
     generation += 1
     call?.cancel()
     watched = link.informant
+    described = MetadataCache()
     let handler = Handler(watch: self, generation: generation)
     let fresh: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse> =
       link.channel(watched).open(NewswireV1.Metadata.watchTopics, handler: handler)
@@ -81,7 +84,7 @@ final class MetadataWatch {
       let (watch, link) = me.value
       guard case .success(let response) = result, !link.isClosed else { return }
       let update = MetadataCache.Update(response.message)
-      guard link.cache.isBehind(update) else { return }
+      guard watch.described.isBehind(update) else { return }
       link.apply(update)
       link.replaceInformant(link.informant, by: other)
       watch.open()
@@ -90,7 +93,9 @@ final class MetadataWatch {
 
   private func received(_ answer: NewswireV1.WatchTopicsResponse) {
     failures = 0
-    link.apply(.init(answer))
+    let update = MetadataCache.Update(answer)
+    _ = described.apply(.init(nodes: update.nodes, offset: update.offset))
+    link.apply(update)
   }
 
   private func ended() {

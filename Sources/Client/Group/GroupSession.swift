@@ -357,7 +357,10 @@ final class GroupSession {
     let me = LoopBound(self, on: loop)
     let finish: Done = { result in
       let session = me.value
-      if session.isLeaving, case .failure = result { session.lastCommit = result }
+      if session.isLeaving, case .failure(let error) = result, error.reason != .unknownTopic {
+        session.lastCommit = .failure(
+          NewswireError(error.reason, "the last records were not committed: \(error.message)"))
+      }
       // Partitions that were already lost when this began have no token and count as released.
       let left = partitions.filter { session.progress[$0] === tokens[$0] }
       for partition in left { session.progress[partition] = nil }

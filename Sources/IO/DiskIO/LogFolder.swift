@@ -101,9 +101,9 @@ public final class LogFolder: Sendable {
       if access(parent, R_OK) == 0 { try SystemCalls.syncFolder(parent) }
       try SystemCalls.replace(Self.identityName, in: path, with: Self.encode(id, nil))
     }
-    // Free space first: on a full disk, replaying the journals needs some.
+    // Free space first: on a full disk, replaying the journals needs some. What cannot be removed does no other harm.
     for name in try SystemCalls.names(in: path) where name.hasSuffix(Self.deletedSuffix) {
-      try SystemCalls.removeFolder(path + "/" + name)
+      try? SystemCalls.removeFolder(path + "/" + name)
     }
     try takeBackUnknown()
     try removeEmpty()

@@ -65,7 +65,7 @@ struct BrokerMembership: MembershipCalls {
       partitionSizes: sizes.takeNews().sorted { $0.key < $1.key }.map { place, size in
         NewswireInternalV1.PartitionSize(
           topicID: place.topic.bytes, partition: place.partition.rawValue, sizeBytes: Int64(size))
-      }, roomBytes: folders.roomBytes(health).map { Int64($0) })
+      }, roomBytes: health.roomBytes.map { Int64($0) })
     let sent = monotonicNow()
     let response = try await answer {
       try await coordinators.unary(

@@ -34,8 +34,12 @@ final class MetadataHost {
   private var random = SystemRandom()
   private var offsetsTopicAsked = false
   /// True if this process has started with metadata from a backup.
-  private(set) var isFromBackup = false
-  /// Called once that is recorded in the metadata.
+  private var isFromBackup = false
+  /// True once that is recorded in the metadata.
+  private var hasBegunRecovery = false
+  /// The nodes whose metadata is known to come from this process's history.
+  private var followers: Set<NodeName> = []
+  /// Called when `hasBegunRecovery` becomes true.
   var onRecoveryBegun: @Sendable () -> Void = {}
   private static let retryAfter = Duration.seconds(1)
 
@@ -71,9 +75,31 @@ final class MetadataHost {
     if core.isActive { recover() }
   }
 
+  /// Refuses a node that has followed newer or different metadata, up to the record `last` before `next`. It must not
+  /// take this coordinator's for a continuation.
+  func checkHistory(of node: NodeName?, next: MetadataOffset, last: [UInt8]) throws(Refusal) {
+    let own = last.isEmpty ? nil : tail.records(from: MetadataOffset(next.rawValue - 1), limit: 1)?.first
+    let isSame = own.map { $0 == last } ?? (!isFromBackup || node.map(followers.contains) == true)
+    if next == .zero || (next <= core.committed.endOffset && isSame) {
+      if let node { followers.insert(node) }
+      return
+    }
+    noteBackup()
+    // The node is the only evidence, until it restarts.
+    guard hasBegunRecovery else {
+      throw Refusal(.coordinatorNotAvailable, "the coordinator is recovering from a backup")
+    }
+    throw Refusal(
+      .clusterMismatch,
+      "the node has newer metadata than this coordinator, whose data folder may have been replaced by an older one; "
+        + "restart the node", field: "next_offset")
+  }
+
   private func recover() {
-    submit(.recoverFromBackup(wallClock())) { [onRecoveryBegun, onFailure] result in
-      if case .failure(let refusal) = result { onFailure(refusal) } else { onRecoveryBegun() }
+    submit(.recoverFromBackup(wallClock())) { [me = LoopBound(self, on: loop)] result in
+      if case .failure(let refusal) = result { return me.value.onFailure(refusal) }
+      me.value.hasBegunRecovery = true
+      me.value.onRecoveryBegun()
     }
   }
 

@@ -25,7 +25,8 @@ final class Journal: Sendable {
     var file: FileReference?
     /// `short` means that the disk has no space to spare for the whole file.
     var length = Length.growing
-    var epoch: UInt64 = 0
+    /// Random, so that neither a client's records nor a flipped bit can name it.
+    var epoch = UInt64.random(in: .min ... .max)
     /// The position of the next group.
     var end = 0
     /// True if the logs' own files durably contain everything in this file.
@@ -38,8 +39,6 @@ final class Journal: Sendable {
     var halves: [Half]
     /// The index of the file being written.
     var current = 0
-    /// Starts at a random value, so that a client cannot forge a group with the right epoch inside its records.
-    var epoch = UInt64.random(in: .min ... .max)
     /// Set when the disk has failed. The journal is then left for the next process that opens the folder.
     var failure: LogFailure?
     var isOver = false
@@ -72,8 +71,7 @@ final class Journal: Sendable {
       close(settling)
       throw error
     }
-    var state = State(halves: (0..<2).map { Half(path: "\(folder)/\(JournalReplay.prefix)\(number)-\($0)") })
-    state.halves[0].epoch = state.epoch
+    let state = State(halves: (0..<2).map { Half(path: "\(folder)/\(JournalReplay.prefix)\(number)-\($0)") })
     self.state = Mutex(state)
     self.settling = NamedThread("journal-\(number)") { [jobs] in
       while let all = jobs.takeAll() { for job in all { job() } }
@@ -143,13 +141,12 @@ final class Journal: Sendable {
     guard state.halves[next].isSettled, state.halves[next].length != .beingWritten else { return !isFull }
     jobs.append([{ [self, epoch = state.halves[last].epoch] in settle(last, epoch) }])
     state.current = next
-    begin(&state.halves[next], &state.epoch)
+    begin(&state.halves[next])
     return true
   }
 
-  private func begin(_ half: inout Half, _ epoch: inout UInt64) {
-    epoch &+= 1
-    half.epoch = epoch
+  private func begin(_ half: inout Half) {
+    half.epoch = .random(in: .min ... .max)
     half.end = 0
   }
 
@@ -223,7 +220,7 @@ final class Journal: Sendable {
       try SystemCalls.syncDisk(descriptors.forgetting, folder: folder)
       for index in state.halves.indices where !state.halves[index].places.isEmpty {
         try clear(&state.halves[index])
-        begin(&state.halves[index], &state.epoch)
+        begin(&state.halves[index])
       }
     } catch {
       if !error.isPassing { state.failure = error }

@@ -29,7 +29,7 @@ struct JournalGroup {
   private static let headBytes = 28
   private static let pieceBytes = 44
 
-  /// Incremented whenever the journal's file is restarted. Groups left over from earlier epochs are ignored.
+  /// Drawn anew whenever the journal's file is restarted. Groups left over from earlier epochs are ignored.
   let epoch: UInt64
   /// The size on disk, in bytes.
   let size: Int

@@ -46,13 +46,15 @@ enum JournalReplay {
     while position < bytes.count {
       let rest = bytes.part(position..<bytes.count)
       let group = JournalGroup(rest)
-      // Only the last group can be unfinished. If the first one is corrupt, so may be the epoch that it names.
-      if let group, position > intactEnd, group.epoch == epoch || intactEnd == 0 { hasRotted = true }
+      // Only the last group can be unfinished. Epochs are random, so one that is nearly the same has rotted itself.
+      if let group, position > intactEnd, (group.epoch ^ epoch).nonzeroBitCount <= 8 { hasRotted = true }
       guard let group, group.epoch == epoch else {
         position += JournalGroup.blockBytes
         continue
       }
-      for piece in group.pieces { try write(rest.part(piece.bytes), piece.place, piece.position, in: folder) }
+      for piece in group.pieces {
+        try write(rest.part(piece.bytes), piece.place, piece.position, in: folder, isAfterGap: hasRotted)
+      }
       position += group.size
       intactEnd = position
     }
@@ -60,11 +62,13 @@ enum JournalReplay {
   }
 
   private static func write(
-    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String
+    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String, isAfterGap: Bool
   ) throws(LogFailure) {
     let path = "\(folder)/\(place.partition)/\(LogFile.records(place.segment).name)"
     // The file has since been deleted, with its log or by retention.
-    guard try SystemCalls.size(path) != nil else { return }
+    guard let size = try SystemCalls.size(path) else { return }
+    // A log with a hole could not be opened at all.
+    guard !isAfterGap || position <= size else { return }
     let descriptor = try SystemCalls.open(path, flags: 0)
     defer { close(descriptor) }
     try SystemCalls.write(descriptor, bytes, at: position, file: path)

@@ -743,7 +743,7 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
     self.fullFolderIDs = CValue.array(wire.pointee.full_folder_ids, wire.pointee.n_full_folder_ids) { CValue.bytes($0) }
     self.damagedLogs = CValue.messages(wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
     self.partitionSizes = CValue.messages(wire.pointee.partition_sizes, wire.pointee.n_partition_sizes)
-    if wire.pointee._room_bytes_case.rawValue == 9 { self.roomBytes = wire.pointee.room_bytes }
+    if wire.pointee.room_bytes_presence_case.rawValue == 9 { self.roomBytes = wire.pointee.room_bytes }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__BrokerHeartbeatRequest>, in arena: Arena) {
@@ -757,7 +757,7 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
     (wire.pointee.n_damaged_logs, wire.pointee.damaged_logs) = arena.messages(self.damagedLogs)
     (wire.pointee.n_partition_sizes, wire.pointee.partition_sizes) = arena.messages(self.partitionSizes)
     if let value = self.roomBytes {
-      wire.pointee._room_bytes_case = .init(9)
+      wire.pointee.room_bytes_presence_case = .init(9)
       wire.pointee.room_bytes = value
     }
   }

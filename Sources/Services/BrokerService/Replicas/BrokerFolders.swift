@@ -44,8 +44,7 @@ struct BrokerFolders: Sendable {
   private static func isOfDisk(_ failure: LogFailure) -> Bool {
     switch failure {
     // The empty mount point of a disk that is not mounted may belong to root.
-    case .disk(_, _, let code, _):
-      [EIO, EROFS, EACCES, EUCLEAN, EBADMSG, ENXIO, ENODEV, ESTALE, ENOTCONN].contains(code)
+    case .disk(_, _, let code, _): code == EACCES || failure.isOfDevice
     case .diskFull: true
     default: false
     }
@@ -82,11 +81,6 @@ struct BrokerFolders: Sendable {
     }
   }
 
-  /// How many bytes fit into each of the usable folders, with a tenth of its disk left free; nil if unknown.
-  func roomBytes(_ health: DiskHealth) -> Int? {
-    all.filter { health.problem(of: $0.id) == nil }.compactMap { try? $0.space() }.map { $0.free - $0.total / 10 }.min()
-  }
-
   subscript(id: UUID128) -> LogFolder? { all.first { $0.id == id } }
 
   /// Opens all replicas in the folders, several in parallel.
@@ -119,5 +113,14 @@ struct BrokerFolders: Sendable {
       logger.error(
         "log cannot be opened", ["partition": "\(place)", "folder": "\(folder.path)", "cause": "\(failure)"])
     }
+  }
+}
+
+extension LogFailure {
+  /// True if the disk or its file system is at fault, and not just one name in it.
+  var isOfDevice: Bool {
+    guard case .disk(_, _, let code, _) = self else { return false }
+    // A lack of space is a `disk` failure only if a sync has met it.
+    return [EIO, EROFS, EUCLEAN, EBADMSG, ENXIO, ENODEV, ESTALE, ENOTCONN, ENOSPC, EDQUOT].contains(code)
   }
 }

@@ -15,6 +15,7 @@ final class DiskHealth: Sendable {
   private struct State {
     var failed: [UUID128: LogFailure] = [:]
     var full: [UUID128: Refusal] = [:]
+    var rooms: [UUID128: Int] = [:]
     var hanging: Set<UUID128> = []
     var damaged: [TopicPartition: ReplicaDamage] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
@@ -104,6 +105,12 @@ final class DiskHealth: Sendable {
     }
     tellChanged()
   }
+
+  /// Notes how many bytes balancing may add to the folder.
+  func note(_ folder: UUID128, roomBytes: Int) { state.withLock { $0.rooms[folder] = roomBytes } }
+
+  /// How many bytes fit into each of the usable folders; nil if unknown.
+  var roomBytes: Int? { state.withLock { $0.rooms }.filter { problem(of: $0.key) == nil }.values.min() }
 
   /// The folders that take no writes for now.
   var fullFolders: [UUID128] { state.withLock { $0.hanging.union($0.full.keys).sorted() } }

@@ -39,6 +39,7 @@ final class FolderKeeper {
 
   /// Starts the periodic checks.
   func start() {
+    checkDisk()
     timers = [
       loop.schedule(every: Self.check) { [weak self] in self?.checkDisk() },
       loop.schedule(every: Self.asideCheck) { [weak self] in self?.removeOldAside() },
@@ -59,7 +60,7 @@ final class FolderKeeper {
     workers.run(loop) { [folder] in
       Result { () throws(LogFailure) in try work(folder) }
     } completion: { [health, folder] outcome in
-      if case .failure(let failure) = outcome, case .disk = failure { health.failed(folder.id, failure) }
+      if case .failure(let failure) = outcome, failure.isOfDevice { health.failed(folder.id, failure) }
       completion(outcome)
     }
   }
@@ -91,24 +92,24 @@ final class FolderKeeper {
   private func checkDisk() {
     guard health.failure(of: folder.id) == nil else { return }
     health.note(folder.id, isHanging: folder.lookForStuckWrite() >= Self.hangingChecks)
-    guard !isTidying, health.problem(of: folder.id) != nil || !folder.hasReserve || folder.hasUnnotedRemovals else {
-      return
-    }
+    guard !isTidying else { return }
     isTidying = true
-    run(Self.tidy) { [weak self] outcome in
-      guard let self else { return }
-      isTidying = false
-      if case .success(true) = outcome { health.hasRoom(folder.id) }
+    run { [health] folder throws(LogFailure) in
+      try Self.tidy(folder, health)
+    } completion: { [weak self] _ in
+      self?.isTidying = false
     }
   }
 
-  /// Catches up on what takes space. Returns false if there is too little.
-  @Sendable private static func tidy(_ folder: LogFolder) throws(LogFailure) -> Bool {
+  /// Measures the free space, and catches up on what needs some.
+  private static func tidy(_ folder: LogFolder, _ health: DiskHealth) throws(LogFailure) {
+    let wasFull = health.fullFolders.contains(folder.id)
     let space = try folder.space()
-    guard space.free >= min(roomMin, space.total / 20) else { return false }
-    folder.keepReserve()
-    try folder.noteRemoved()
-    return true
+    health.note(folder.id, roomBytes: space.free - space.total / 10)
+    guard space.free >= min(roomMin, space.total / 20) else { return }
+    if !folder.hasReserve { folder.keepReserve() }
+    if folder.hasUnnotedRemovals { try folder.noteRemoved() }
+    if wasFull { health.hasRoom(folder.id) }
   }
 
   private func removeOldAside() {

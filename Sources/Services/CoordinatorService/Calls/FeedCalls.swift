@@ -20,7 +20,7 @@ struct FeedCalls {
     router.serverStreaming(NewswireInternalV1.MetadataFeed.watchMetadata) { [self] request, writer, context in
       // Nodes follow the metadata for as long as they live.
       defer { lost(context) }
-      try await watch(request) { try await writer.write($0) }
+      try await watch(request, by: context.callingNode) { try await writer.write($0) }
     }
   }
 
@@ -34,7 +34,7 @@ struct FeedCalls {
   }
 
   private func watch(
-    _ request: Wire.WatchMetadataRequest, write: (Wire.WatchMetadataResponse) async throws -> Void
+    _ request: Wire.WatchMetadataRequest, by node: NodeName?, write: (Wire.WatchMetadataResponse) async throws -> Void
   ) async throws {
     var image = view.image
     if image.cluster == nil { image = try await view.image(after: image.endOffset) }
@@ -45,7 +45,7 @@ struct FeedCalls {
         field: "cluster_id")
     }
     var next = MetadataOffset(max(request.nextOffset, 0))
-    try await checkHistory(next, request.lastRecord, image)
+    try await host.run { [next] in try $0.checkHistory(of: node, next: next, last: request.lastRecord) }
     while true {
       let from = next
       if let records = try await host.run({ $0.committedRecords(from: from, limit: Self.recordsPerAnswer) }) {
@@ -62,22 +62,6 @@ struct FeedCalls {
         continue
       }
       _ = try await view.image(after: next)
-    }
-  }
-
-  /// Refuses a node that has followed newer or different metadata: it must not take this coordinator's for a
-  /// continuation.
-  private func checkHistory(_ next: MetadataOffset, _ last: [UInt8], _ image: MetadataImage) async throws {
-    let (own, isFromBackup) = try await host.run { host in
-      (host.committedRecords(from: MetadataOffset(next.rawValue - 1), limit: 1)?.first, host.isFromBackup)
-    }
-    let isSame = own == nil || last.isEmpty ? !isFromBackup : own == last
-    guard next == .zero || (next <= image.endOffset && isSame) else {
-      host.execute { $0.noteBackup() }
-      throw Refusal(
-        .clusterMismatch,
-        "the node has newer metadata than this coordinator, whose data folder may have been replaced by an older one; "
-          + "restart the node", field: "next_offset")
     }
   }
 

@@ -1408,7 +1408,7 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_r
     9,
     PROTOBUF_C_LABEL_NONE,
     PROTOBUF_C_TYPE_INT64,
-    offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, _room_bytes_case),
+    offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, room_bytes_presence_case),
     offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, room_bytes),
     NULL,
     NULL,

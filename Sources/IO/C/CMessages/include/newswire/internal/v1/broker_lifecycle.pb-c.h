@@ -139,10 +139,10 @@ struct  Newswire__Internal__V1__RegisterBrokerResponse
 
 
 typedef enum {
-  NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST___ROOM_BYTES__NOT_SET = 0,
-  NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST___ROOM_BYTES_ROOM_BYTES = 9
-    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST___ROOM_BYTES__CASE)
-} Newswire__Internal__V1__BrokerHeartbeatRequest__RoomBytesCase;
+  NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__ROOM_BYTES_PRESENCE__NOT_SET = 0,
+  NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__ROOM_BYTES_PRESENCE_ROOM_BYTES = 9
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__ROOM_BYTES_PRESENCE__CASE)
+} Newswire__Internal__V1__BrokerHeartbeatRequest__RoomBytesPresenceCase;
 
 struct  Newswire__Internal__V1__BrokerHeartbeatRequest
 {
@@ -159,14 +159,14 @@ struct  Newswire__Internal__V1__BrokerHeartbeatRequest
   Newswire__Internal__V1__DamagedLog **damaged_logs;
   size_t n_partition_sizes;
   Newswire__Internal__V1__PartitionSize **partition_sizes;
-  Newswire__Internal__V1__BrokerHeartbeatRequest__RoomBytesCase _room_bytes_case;
+  Newswire__Internal__V1__BrokerHeartbeatRequest__RoomBytesPresenceCase room_bytes_presence_case;
   union {
     int64_t room_bytes;
   };
 };
 #define NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__broker_heartbeat_request__descriptor) \
-    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST___ROOM_BYTES__NOT_SET, {0} }
+    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__ROOM_BYTES_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__Internal__V1__PartitionSize
