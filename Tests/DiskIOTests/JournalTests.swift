@@ -57,8 +57,8 @@ struct JournalTests {
 
   @Test(
     "owns up to rot anywhere but in its last group, until a registration has told of it", arguments: 0..<3,
-    [0, 20, 100])
-  func rot(group: Int, byte: Int) async throws {
+    [0..<1, 20..<21, 100..<101, 0..<512])
+  func rot(group: Int, spoiled: Range<Int>) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
@@ -68,7 +68,8 @@ struct JournalTests {
     defer { next.stop() }
     let file = URL(fileURLWithPath: "\(next.path)/\(try #require(try journals(of: next).first).name)")
     var bytes = try Data(contentsOf: file)
-    bytes[group * 4096 + byte] ^= 1
+    // A flipped bit, or a sector of zeros.
+    for index in spoiled.map({ group * 4096 + $0 }) { bytes[index] ^= spoiled.count == 1 ? 1 : bytes[index] }
     try bytes.write(to: file)
     try next.folder().release()
     let again = try next.folder()
@@ -117,6 +118,7 @@ struct JournalTests {
     let next = try withoutPower(bench, sizes: sizes)
     defer { next.stop() }
     let again = try next.folder()
+    #expect(!again.hasLostWrites)
     let ends = [Offset(3), .zero]
     for (index, end) in ends.enumerated() {
       let log = try await next.open(again, Int32(index))

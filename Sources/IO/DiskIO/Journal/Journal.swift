@@ -187,8 +187,10 @@ final class Journal: Sendable {
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
       let zeros = [UInt8](repeating: 0, count: Self.growingBytes)
-      for position in stride(from: 0, to: Self.bytesMax, by: zeros.count) where !state.withLock({ $0.isOver }) {
-        try SystemCalls.write(descriptor, zeros, at: position, file: path)
+      // What is there stays: zeros in front of a group are a sign of rot.
+      let start = try SystemCalls.size(path) ?? 0
+      for position in stride(from: start, to: Self.bytesMax, by: zeros.count) where !state.withLock({ $0.isOver }) {
+        try SystemCalls.write(descriptor, Array(zeros.prefix(Self.bytesMax - position)), at: position, file: path)
         try SystemCalls.syncData(descriptor, file: path)
       }
       return .whole
@@ -228,14 +230,15 @@ final class Journal: Sendable {
     }
   }
 
-  /// Overwrites the file's first group, which invalidates the others. The file keeps its space, or a full disk would
+  /// Begins the file with an empty group, which invalidates the others. The file keeps its space, or a full disk would
   /// alternate between accepting and refusing writes. It is truncated only if there is no room to overwrite it.
   private func clear(_ half: inout Half) throws(LogFailure) {
     guard let file = half.file else { return }
+    var empty = [UInt8](repeating: 0, count: JournalGroup.size(of: []))
+    empty.withUnsafeMutableBytes { JournalGroup.lay([], epoch: .random(in: .min ... .max), in: $0) }
     try file.withDescriptor { [half] (descriptor) throws(LogFailure) in
       do throws(LogFailure) {
-        try SystemCalls.write(
-          descriptor, [UInt8](repeating: 0, count: JournalGroup.blockBytes), at: 0, file: half.path)
+        try SystemCalls.write(descriptor, empty, at: 0, file: half.path)
       } catch {
         guard error.isPassing else { throw error }
         try SystemCalls.cut(descriptor, to: 0, file: half.path)

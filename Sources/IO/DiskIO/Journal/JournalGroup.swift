@@ -77,21 +77,21 @@ struct JournalGroup {
 
   // MARK: Reading
 
-  /// The epoch that the group at the start of `bytes` names, even if it is corrupt. Nil if its head has been zeroed.
+  /// The epoch that the group at the start of `bytes` names, even if it is corrupt. Nil if no group begins there.
   static func claimedEpoch(_ bytes: UnsafeRawBufferPointer) -> UInt64? {
-    guard bytes.count >= headBytes, bytes.prefix(headBytes).contains(where: { $0 != 0 }) else { return nil }
+    guard bytes.count >= headBytes, bytes.bigEndian(UInt32.self, at: 0) == kind else { return nil }
     return bytes.bigEndian(UInt64.self, at: 16)
   }
 
   /// Decodes the group at the start of `bytes`. Nil if there is none or it is incomplete.
   init?(_ bytes: UnsafeRawBufferPointer) {
-    guard bytes.count >= Self.headBytes, bytes.bigEndian(UInt32.self, at: 0) == Self.kind else { return nil }
+    guard let epoch = Self.claimedEpoch(bytes) else { return nil }
     let length = Int(bytes.bigEndian(UInt32.self, at: 12))
     guard length >= Self.headBytes, length <= bytes.count,
       bytes.bigEndian(UInt32.self, at: 4) == CRC32C.checksum(of: bytes.part(8..<length)),
       bytes.bigEndian(UInt16.self, at: 8) == Self.version
     else { return nil }
-    epoch = bytes.bigEndian(UInt64.self, at: 16)
+    self.epoch = epoch
     size = Self.wholeBlocks(length)
     let count = Int(bytes.bigEndian(UInt32.self, at: 24))
     guard count <= (length - Self.headBytes) / Self.pieceBytes else { return nil }
