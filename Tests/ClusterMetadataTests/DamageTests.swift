@@ -101,22 +101,6 @@ struct DamageTests {
     #expect(try state(cluster).eligibleLeaders.isEmpty && state(cluster).damaged.isEmpty)
   }
 
-  @Test("what is never synced does not count after its disk has failed")
-  func failedAndRepaired() throws {
-    var cluster = try Cluster(brokers: 2)
-    try cluster.create("orders", assignments: [[1, 2]], overrides: ["flush": "os"])
-    let broker = try #require(cluster.image.broker(BrokerID(2)))
-    let faults = FolderFaults(failed: Set(broker.registration.folders))
-    try cluster.ask(
-      .brokerHeartbeat(
-        BrokerHeartbeat(id: broker.id, epoch: broker.epoch, appliedEndOffset: .zero, folderFaults: faults)))
-    try cluster.pass(.seconds(5))
-    try restart(&cluster, 2)
-    #expect(try state(cluster).leader == nil)
-    try restart(&cluster, 1)
-    #expect(try state(cluster).leader == BrokerID(1))
-  }
-
   @Test("what is never synced does not count after a power failure, until all have had one")
   func powerFailure() throws {
     var cluster = try Cluster(brokers: 2)

@@ -147,9 +147,9 @@ struct ReplacedLogTests {
     folder = try bench.folder()
     #expect(folder.use.epoch == 7)
     #expect(folder.use.processes == [processes[0]] + processes.suffix(26))
-    #expect(folder.use.boot != nil && !folder.hasLostCache)
+    #expect(folder.isLeftOpen)
     try folder.closedAll()
-    #expect(folder.use.boot == nil && folder.use.processes.first == processes[0])
+    #expect(!folder.isLeftOpen && folder.use.processes.first == processes[0])
     #expect(try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/used-by")).count <= 512)
   }
 
@@ -175,6 +175,24 @@ struct ReplacedLogTests {
     while seen.count < 2 { seen += try #require(order.takeAll()) }
     #expect(seen == ["the disk went on", "the log was closed"])
     #expect(try await log.get { $0.state } == .closed)
+  }
+
+  @Test("a full disk that cannot even truncate is tried with pauses, and has room only when it takes writes")
+  func stubbornlyFull() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let log = try await bench.open(folder)
+    let began = ContinuousClock.now
+    let writes = Fault(.full, "\(bench.path)/*", calls: faulty_write, times: .max)
+    let cuts = Fault(.full, "\(bench.path)/*", calls: faulty_truncate, times: .max)
+    await #expect(throws: LogFailure.self) { _ = try await log.append([batch()]) }
+    for _ in 0..<6000 where cuts.changedCount < 20 { try await Task.sleep(for: .milliseconds(5)) }
+    #expect(cuts.changedCount >= 20 && began.duration(to: .now) > .milliseconds(4) * cuts.changedCount)
+    #expect { try folder.probeRoom() } throws: { ($0 as? LogFailure)?.reason == .diskFull }
+    writes.end()
+    cuts.end()
+    try folder.probeRoom()
   }
 
   @Test("an open file is not kept if one was forgotten while it was opened: it may be the one that is gone")

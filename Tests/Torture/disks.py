@@ -1,6 +1,8 @@
 """A small disk for a folder, which a test can fill and empty. Creating one requires root."""
 
+import fcntl
 import os
+import struct
 import subprocess
 
 OPTIONS = "loop,errors=remount-ro"
@@ -61,6 +63,13 @@ class Disk:
         trigger = f"/sys/fs/ext4/{os.path.basename(device)}/trigger_fs_error"
         with open(trigger, "w", encoding="ascii") as file:
             file.write("a test")
+
+    def lose_cache(self):
+        """Shuts the file system down without writing anything back."""
+        shutdown, without_flush = 0x8004587D, 2
+        descriptor = os.open(self.folder, os.O_RDONLY)
+        fcntl.ioctl(descriptor, shutdown, struct.pack("I", without_flush))
+        os.close(descriptor)
 
     def repair(self):
         """Repairs the file system as an operator would. The folder must not be in use."""

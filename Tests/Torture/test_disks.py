@@ -12,7 +12,7 @@ from Harness import stubs
 from Harness.cluster import until
 from Harness.stubs import broker, types
 from Torture.ailing import AilingDisk
-from Torture.machines import BROKERS, Machines
+from Torture.machines import BROKERS, MACHINES, Machines
 
 TOPIC = "orders"
 PARTITIONS = 3
@@ -81,8 +81,8 @@ class Cluster(Machines):
         super().start(machine)
         self.environment = before
 
-    def prepare(self):
-        error = self.create_topic(TOPIC, PARTITIONS, 3, **{"segment.bytes": "100000"})
+    def prepare(self, **configs):
+        error = self.create_topic(TOPIC, PARTITIONS, 3, **{"segment.bytes": "100000"}, **configs)
         assert error is None, error
         writer = Writer(self)
         writer.write_everywhere()
@@ -109,6 +109,17 @@ class Cluster(Machines):
         done = self.run(*command)
         assert done.returncode == 0, done.stderr
         return done.stdout
+
+    def start_first(self, first):
+        """Starts all machines again, and gives this broker the chance to be elected before the other ones."""
+        registrations = self.log(first).read_text().count('"registered"')
+        for machine in ("coordinator-1", first):
+            self.start(machine)
+        until(first, lambda: self.log(first).read_text().count('"registered"') > registrations)
+        time.sleep(0.5)
+        for machine in set(MACHINES) - {"coordinator-1", first}:
+            self.start(machine)
+        until("leaders", lambda: self.is_serving() and all(self.leaders()))
 
     def restart(self, machine):
         self.kill(machine)
@@ -186,6 +197,20 @@ def test_a_read_only_file_system_fences_the_folder(scratch):
         cluster.kill("broker-2")
         disk.repair()
         cluster.start("broker-2")
+        cluster.wait_until_equal()
+        writer.verify()
+
+
+def test_what_a_disk_has_lost_unsynced_and_unnoticed_comes_from_the_others(scratch):
+    with Cluster(scratch, disk_megabytes=64) as cluster:
+        disk = cluster.disks["broker-2"]
+        if disk.why_not is not None:
+            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        writer = cluster.prepare(flush="os")
+        cluster.kill(*cluster.processes)
+        disk.lose_cache()
+        disk.repair()
+        cluster.start_first("broker-2")
         cluster.wait_until_equal()
         writer.verify()
 

@@ -80,7 +80,7 @@ public struct RegisterBroker: Hashable, Sendable {
   public var featureLevels: ClosedRange<FeatureLevel>
   /// Replicas that have lost durable records, and how far their logs still reach.
   public var damaged: [TopicPartition: LogReach]
-  /// Replicas whose machine has restarted while they were in use, and how far their logs still reach. Those that are
+  /// Replicas that the last process has not closed, and how far their logs still reach. Those that are
   /// never synced may have lost records.
   public var unsynced: [TopicPartition: LogReach]
   /// What each disk folder remembers about the processes that used it.
@@ -112,13 +112,9 @@ public struct RegisterBroker: Hashable, Sendable {
     public var absentFolders: [UUID128] = []
   }
 
-  /// How far the replica's log still reaches; nil if it has lost nothing. A folder that `hadFailed` may have lost
-  /// anything that was not synced.
-  func damage(of place: TopicPartition, _ configuration: TopicConfiguration?, hadFailed: Bool) -> LogReach? {
-    if let damage = damaged[place] { return damage }
-    guard configuration?.flush == .os, let left = unsynced[place] ?? (hadFailed ? .nothing : nil) else { return nil }
-    // Even an empty log may lead once all others have lost their power too, which `flush=os` accepts.
-    return LogReach(lastEpoch: left.lastEpoch ?? .zero, endOffset: left.endOffset)
+  /// How far the replica's log still reaches; nil if it has lost nothing.
+  func damage(of place: TopicPartition, _ configuration: TopicConfiguration?) -> LogReach? {
+    damaged[place] ?? (configuration?.flush == .os ? unsynced[place] : nil)
   }
 
   /// The folders that have not seen the last registration they took part in, and so must be older copies. `known` is the

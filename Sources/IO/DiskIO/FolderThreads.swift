@@ -1,3 +1,4 @@
+internal import Glibc
 internal import Model
 internal import Runtime
 internal import SegmentedLog
@@ -34,6 +35,9 @@ final class FolderThreads: Sendable {
   /// How long batches that nobody is waiting for may stay unsynced. Keeps such syncs to about a tenth of the disk's
   /// time.
   private static let syncDelays = Duration.milliseconds(5)...Duration.milliseconds(50)
+  /// The pause after a group in which every log has failed. A log undoes a failed write at once, and on some full disks
+  /// that fails too, over and over.
+  private static let failurePauseMicroseconds: UInt32 = 5000
 
   let gathering: LoopBound<Gathering>
   private let queue = WorkQueue<Handover>()
@@ -49,10 +53,11 @@ final class FolderThreads: Sendable {
         let sync = GroupSync()
         while let group = queue.takeAll() {
           progress.began(ObjectIdentifier(sync))
-          Self.commit(group, memory, sync, gathering)
+          let haveAllFailed = Self.commit(group, memory, sync, gathering)
           progress.ended(ObjectIdentifier(sync))
           let removed = group.flatMap { $0.writer.takeRemoved() }
           if !removed.isEmpty { lookUps.append([{ withExtendedLifetime(removed) {} }]) }
+          if haveAllFailed { usleep(Self.failurePauseMicroseconds) }
         }
       },
       NamedThread("\(loop.name)-read") { while let jobs = lookUps.takeAll() { for job in jobs { job() } } },
@@ -103,9 +108,10 @@ final class FolderThreads: Sendable {
 
   // MARK: The writing thread's side
 
+  /// Returns true if the operations of every log have ended in a failure.
   private static func commit(
     _ group: [Handover], _ memory: AlignedMemory, _ sync: GroupSync, _ gathering: LoopBound<Gathering>
-  ) {
+  ) -> Bool {
     // The operations own the memory that is being written.
     defer { withExtendedLifetime(group) {} }
     var writers: [LogWriter] = []
@@ -133,6 +139,7 @@ final class FolderThreads: Sendable {
       if let syncTime { gathering.value.syncTime = (gathering.value.syncTime * 3 + syncTime) / 4 }
       for (log, bytes, outcomes) in finished { log.value.finished(outcomes, bytes: bytes) }
     }
+    return finished.allSatisfy { if case .failed = $0.outcomes.last?.event { true } else { false } }
   }
 
   /// Reports writes that still wait for their sync, to the logs that want to know.

@@ -12,9 +12,8 @@ public struct FolderUse: Hashable, Sendable {
   public private(set) var epoch: Int64 = -1
   /// The process registered under `epoch`, followed by those that may have registered since, oldest first.
   public private(set) var processes: [UUID128] = []
-  /// The boot of the machine under which the last registration was confirmed; nil if unknown or if the process has
-  /// since closed all logs.
-  public private(set) var boot: UUID128?
+  /// The registered process, until it has closed all logs.
+  private(set) var writer: UUID128?
 
   static let fileName = "used-by"
   private static let kind: UInt32 = 0x4e57_4655
@@ -31,17 +30,17 @@ public struct FolderUse: Hashable, Sendable {
     processes.append(process)
   }
 
-  /// Notes that the process, running on this `boot` of the machine, has registered under `epoch`.
-  mutating func confirm(_ process: UUID128, _ epoch: Int64, _ boot: UUID128?) {
-    (self.epoch, processes, self.boot) = (epoch, [process], boot)
+  /// Notes that the process has registered under `epoch`.
+  mutating func confirm(_ process: UUID128, _ epoch: Int64) {
+    (self.epoch, processes, writer) = (epoch, [process], process)
   }
 
   /// Notes that all logs have been closed.
-  mutating func closedAll() { boot = nil }
+  mutating func closedAll() { writer = nil }
 
-  /// The file's contents: the epoch as i64, the boot's id, then 27 process ids, padded with zeros.
+  /// The file's contents: the epoch as i64, the writer's id, then 27 process ids, padded with zeros.
   var bytes: [UInt8] {
-    var body = withUnsafeBytes(of: epoch.bigEndian) { Array($0) } + (boot ?? Self.noID).bytes
+    var body = withUnsafeBytes(of: epoch.bigEndian) { Array($0) } + (writer ?? Self.noID).bytes
     body += processes.flatMap(\.bytes)
     body += [UInt8](repeating: 0, count: 8 + 16 + 16 * Self.processesMax - body.count)
     return SealedFile.seal(kind: Self.kind, version: 2, body: body)
@@ -59,21 +58,11 @@ public struct FolderUse: Hashable, Sendable {
       return id
     }
     // The first version did not have it.
-    boot = version == 1 ? nil : next()
+    writer = version == 1 ? nil : next()
     while let id = next() { processes.append(id) }
   }
 
   private static let noID = UUID128(high: 0, low: 0)
-
-  /// Identifies the machine's current boot; nil if the system does not say.
-  static let currentBoot: UUID128? = {
-    let descriptor = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    var text = [UInt8](repeating: 0, count: 36)
-    guard read(descriptor, &text, text.count) == text.count else { return nil }
-    return UUID128(String(decoding: text, as: UTF8.self))
-  }()
 }
 
 extension LogFolder {
@@ -82,15 +71,16 @@ extension LogFolder {
 
   /// Records durably that `process` has registered under this broker epoch.
   public func confirm(_ process: UUID128, epoch: Int64) throws(LogFailure) {
-    try note { $0.confirm(process, epoch, FolderUse.currentBoot) }
+    try note { $0.confirm(process, epoch) }
     JournalReplay.forgetLoss(in: path)
   }
 
   /// Records durably that all logs have been closed.
   public func closedAll() throws(LogFailure) { try note { $0.closedAll() } }
 
-  /// True if the machine has restarted while logs were open. They may have lost everything that was not synced.
-  public var hasLostCache: Bool { use.boot != nil && use.boot != FolderUse.currentBoot }
+  /// True if the last process to register has not closed its logs. They may have lost everything that was not synced:
+  /// the machine may have restarted since, or the disk may have failed and been mounted again.
+  public var isLeftOpen: Bool { use.writer != nil }
 
   private func note(_ change: (inout FolderUse) -> Void) throws(LogFailure) {
     var next = use

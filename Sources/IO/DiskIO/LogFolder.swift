@@ -203,6 +203,17 @@ public final class LogFolder: Sendable {
   /// The size of the folder's disk and its free space, in bytes.
   public func space() throws(LogFailure) -> (total: Int, free: Int) { try SystemCalls.space(of: path) }
 
+  /// Throws unless a megabyte can be written. `space` does not show a quota that is used up.
+  public func probeRoom() throws(LogFailure) {
+    let file = path + "/probe"
+    let descriptor = try SystemCalls.open(file, flags: O_CREAT | O_TRUNC)
+    defer {
+      unlink(file)
+      close(descriptor)
+    }
+    try SystemCalls.write(descriptor, [UInt8](repeating: 0xff, count: 1 << 20), at: 0, file: file)
+  }
+
   /// True if the folder holds its reserve, which allows it to delete data on a full disk.
   public var hasReserve: Bool { cache.reserve.isKept }
 

@@ -240,8 +240,9 @@ public final class BrokerNode: NodeService {
     compactor.stop()
     let closed = await lanes.onAll { lane, done in lane.closeAll { done($0) } }
     lanes.stopDisks()
-    // If that fails, the next start only assumes more losses than there are.
-    if closed.allSatisfy(\.self) {
+    // What an earlier process has left open must be reported first. If noting fails, the next start only assumes more
+    // losses than there are.
+    if closed.allSatisfy(\.self), health.unsyncedLogs.isEmpty {
       for folder in folders.all where health.failure(of: folder.id) == nil { try? folder.closedAll() }
     }
     for folder in folders.all { folder.release() }

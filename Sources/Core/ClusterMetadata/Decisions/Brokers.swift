@@ -29,14 +29,12 @@ extension Draft {
     }
     try checkOwnFolders(asked)
     let older = request.olderFolders(than: image.broker(asked.id)?.registration)
-    let failed = image.broker(asked.id)?.folderFaults.failed ?? []
     var registration = asked.with(epoch: BrokerEpoch(image.endOffset.rawValue))
     registration.absentFolders = absentFolders(in: asked)
     emit(.brokerRegistered(registration))
     for (place, state) in image.partitions(on: asked.id) {
       let isOlder = state.folder(on: asked.id).map(older.contains) ?? !older.isEmpty
-      let hadFailed = state.folder(on: asked.id).map(failed.contains) ?? false
-      let damage = request.damage(of: place, image.topic(place.topic)?.configuration, hadFailed: hadFailed)
+      let damage = request.damage(of: place, image.topic(place.topic)?.configuration)
       noteReturn(place, state, of: asked.id, isOlder ? .nothing : damage)
     }
     return .init(

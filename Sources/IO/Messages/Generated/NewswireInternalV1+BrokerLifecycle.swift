@@ -75,7 +75,7 @@ extension NewswireInternalV1 {
     /// Which processes last used each disk folder, as recorded in it, in the order of `folder_ids`. If a folder has not
     /// seen the latest registration, it is an older copy, and its replicas do not count.
     public var folderUses: [NewswireInternalV1.FolderUse] = []
-    /// Replicas whose machine has restarted while their logs were open. Those of topics with flush=os may have lost records
+    /// Replicas whose logs the last process has not closed. Those of topics with flush=os may have lost records
     /// that were never synced. Only in a process's first registration.
     public var unsyncedLogs: [NewswireInternalV1.DamagedLog] = []
 

@@ -51,7 +51,7 @@ final class DiskHealth: Sendable {
         ["folder": "\(folder.path)"])
     }
     state.withLock { state in
-      state.unsynced = Array(ends(in: folders.filter(\.hasLostCache)).prefix(Self.toldMax))
+      state.unsynced = Array(ends(in: folders.filter(\.isLeftOpen)).prefix(Self.toldMax))
       state.shortened = ends(in: rotten)
     }
     for replica in found {
@@ -163,7 +163,7 @@ final class DiskHealth: Sendable {
     return Array((logs + shortened).prefix(Self.toldMax))
   }
 
-  /// The logs that were open when the machine restarted. Reported until the process has registered.
+  /// The logs that the last process has not closed. Reported until the process has registered.
   var unsyncedLogs: [NewswireInternalV1.DamagedLog] { state.withLock { $0.unsynced } }
 
   /// Called when the process has registered.

@@ -106,10 +106,12 @@ final class FolderKeeper {
     let wasFull = health.fullFolders.contains(folder.id)
     let space = try folder.space()
     health.note(folder.id, roomBytes: space.free - space.total / 10)
+    if folder.hasUnnotedRemovals { try folder.noteRemoved() }
     guard space.free >= min(roomMin, space.total / 20) else { return }
     if !folder.hasReserve { folder.keepReserve() }
-    if folder.hasUnnotedRemovals { try folder.noteRemoved() }
-    if wasFull { health.hasRoom(folder.id) }
+    guard wasFull else { return }
+    try folder.probeRoom()
+    health.hasRoom(folder.id)
   }
 
   private func removeOldAside() {
