@@ -18,7 +18,7 @@ struct BackupTests {
     let place = try cluster.place("orders", 0)
     let ends = brokers.map { (BrokerID($0), LogReach(lastEpoch: .zero, endOffset: Offset(Int64($0)))) }
     let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
-    let kind = ElectLeaders.Kind.comparing([place: Dictionary(uniqueKeysWithValues: ends)])
+    let kind = ElectLeaders.Kind.comparing([place: Dictionary(uniqueKeysWithValues: ends).mapValues { .init(end: $0) }])
     try cluster.ask(.electLeaders(ElectLeaders(partitions: [target], kind: kind)))
     return cluster.image.partition(place)?.leader
   }
@@ -33,6 +33,26 @@ struct BackupTests {
     try cluster.heartbeat(2)
     #expect(try leader(&cluster, comparing: 1, 2) == BrokerID(2))
     #expect(try cluster.partitions("orders").map(\.members) == [[BrokerID(2)]])
+  }
+
+  @Test(
+    "only a node that knows more than the last recovery has kept is evidence of another backup",
+    arguments: [
+      (0, -1, false, .shared), (5, 0, false, .shared), (5, -1, false, .replaced), (9999, -1, true, .replaced),
+      (9999, 0, false, .unknown), (5, 0, true, .unknown), (5, 1, false, .unknown),
+    ] as [(Int64, Int32, Bool, NodeHistory)])
+  func histories(end: Int64, epochsAhead: Int32, differs: Bool, expected: NodeHistory) throws {
+    let image = try restored().image
+    let epoch = LeaderEpoch(image.recoveryEpoch.rawValue + epochsAhead)
+    #expect(image.history(upTo: MetadataOffset(end), recoveryEpoch: epoch, differs: differs) == expected)
+  }
+
+  @Test("new partitions begin above the epochs of forgotten ones, and snapshots remember that")
+  func newPartitions() throws {
+    var cluster = try restored()
+    try cluster.create("later", assignments: [[1]])
+    #expect(try cluster.partitions("later")[0].leaderEpoch == LeaderEpoch(32_774_400))
+    #expect(MetadataImage(snapshot: cluster.image.records(), endOffset: cluster.image.endOffset) == cluster.image)
   }
 
   @Test("the same backup restored again gives other numbers")

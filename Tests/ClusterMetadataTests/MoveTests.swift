@@ -412,7 +412,8 @@ struct MoveTests {
     #expect(try state(cluster).target == ids(4, 2, 1))
     let ends = [BrokerID(2): LogReach(lastEpoch: .zero, endOffset: Offset(7))]
     let place = try cluster.place("orders", 0)
-    try cluster.ask(.electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: ends]))))
+    try cluster.ask(
+      .electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: ends.mapValues { .init(end: $0) }]))))
     try join(&cluster, isr: ids(2, 4))
     #expect(try state(cluster).target.isEmpty && state(cluster).replicas.map(\.broker) == ids(4, 2, 1))
     #expect(try drain().replicaCount == 0)
@@ -424,7 +425,8 @@ struct MoveTests {
     try cluster.create("orders", assignments: [[1, 2, 3]])
     let place = try cluster.place("orders", 0)
     func elect(_ ends: [BrokerID: LogReach], validateOnly: Bool = false) throws -> ElectLeaders.Outcome {
-      let request = ElectLeaders(partitions: [target()], kind: .unclean([place: ends]), validateOnly: validateOnly)
+      let request = ElectLeaders(
+        partitions: [target()], kind: .unclean([place: ends.mapValues { .init(end: $0) }]), validateOnly: validateOnly)
       guard case .leadersElected(let outcomes) = try cluster.ask(.electLeaders(request)) else {
         throw UnexpectedReply()
       }

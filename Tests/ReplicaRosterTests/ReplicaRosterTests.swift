@@ -25,14 +25,16 @@ private struct Host: DiskKnowledge {
 
   /// Tells of metadata in which broker 2 leads, and this broker has its replica in `folder`, or none.
   @discardableResult
-  mutating func assign(_ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5) throws
+  mutating func assign(
+    _ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5, isInDoubt: Bool = false
+  ) throws
     -> [String]
   {
     let own = folder.map { [ReplicaPlace(broker: BrokerID(1), folder: $0)] } ?? []
     let state = PartitionState(
       replicas: own + [ReplicaPlace(broker: BrokerID(2), folder: nil)],
       isr: (inSync ? own.map(\.broker) : []) + [BrokerID(2)], leader: BrokerID(2), leaderEpoch: LeaderEpoch(epoch),
-      epoch: .zero)
+      epoch: .zero, isInDoubt: isInDoubt)
     let broker = BrokerRegistration(
       id: BrokerID(1), epoch: BrokerEpoch(registration), incarnation: first, listeners: [], rack: nil, folders: [],
       version: "")
@@ -96,6 +98,20 @@ struct ReplicaRosterTests {
     var (unknown, twice) = (Host(copiesIn: first), Host(copiesIn: first, second))
     #expect(try unknown.assign(nil) == ["put aside 1"])
     #expect(try twice.assign(second) == ["put aside 1", "serve 2"])
+  }
+
+  @Test("a replica that returns waits until all its old copies are aside")
+  func returningToCopies() throws {
+    var host = Host(copiesIn: first, second)
+    #expect(try host.assign(nil) + host.assign(first, inSync: false) == ["put aside 1", "put aside 2"])
+    #expect(host.handle(.removed(place, folder: second)) == [])
+    #expect(host.handle(.removed(place, folder: first)) == ["open 1"])
+  }
+
+  @Test("with metadata from a backup, a copy counts wherever it is", arguments: [second, absent])
+  func inDoubt(named: UUID128) throws {
+    var host = Host(copiesIn: first)
+    #expect(try host.assign(named, isInDoubt: true) == ["serve 1"])
   }
 
   @Test("a copy in another folder is used only if others count on it", arguments: [true, false])

@@ -1,12 +1,10 @@
 """A coordinator that has lost metadata must not make brokers lose records."""
 
 import shutil
-import time
 
 import pytest
 
 from Harness.cluster import until
-from Torture.machines import MACHINES
 from Torture.test_disks import TOPIC, Cluster
 
 COORDINATOR = "coordinator-1"
@@ -22,33 +20,49 @@ def produce(cluster, line):
     assert cluster.run("produce", TOPIC, "--partition", "0", stdin=line).returncode == 0
 
 
-def test_a_backup_elects_the_most_complete_replica_and_gives_no_number_twice(cluster):
-    writer = cluster.prepare()
+def back_up(cluster):
     data = cluster.folder(COORDINATOR) / "data"
     cluster.kill(COORDINATOR)
-    backup = shutil.copytree(data, data.with_name("copy"))
-    (backup / "backup").touch()
+    (shutil.copytree(data, data.with_name("copy")) / "backup").touch()
     cluster.start(COORDINATOR)
+    until("the coordinator", cluster.is_serving)
+
+
+def restore(cluster, first):
+    data = cluster.folder(COORDINATOR) / "data"
+    cluster.kill(*cluster.processes)
+    shutil.rmtree(data)
+    data.with_name("copy").rename(data)
+    cluster.start_first(first)
+    assert not (data / "backup").exists()
+
+
+def test_a_backup_elects_the_most_complete_replica_and_gives_no_number_twice(cluster):
+    writer = cluster.prepare()
+    back_up(cluster)
     cluster.kill("broker-3")
     writer.write_everywhere(count=3)
     produce(cluster, "before")
-    cluster.kill(*cluster.processes)
-    shutil.rmtree(data)
-    backup.rename(data)
-
-    early = (COORDINATOR, "broker-3")
-    for machine in early:
-        cluster.start(machine)
-    until("the outdated broker", lambda: cluster.log("broker-3").read_text().count('"registered"') > 1)
-    time.sleep(0.5)
-    for machine in set(MACHINES) - set(early):
-        cluster.start(machine)
+    restore(cluster, first="broker-3")
     produce(cluster, "after")
-    until("leaders", lambda: cluster.is_serving() and all(cluster.leaders()))
     cluster.wait_until_equal()
     writer.verify()
     assert {"before", "after"} <= set(cluster.words("consume", TOPIC, "--group", "g", "--until-end").splitlines())
-    assert not (data / "backup").exists()
+
+
+def test_a_backup_finds_replicas_on_a_disk_that_it_does_not_know(cluster):
+    writer = cluster.prepare(**{"min.insync.replicas": "1"})
+    back_up(cluster)
+    cluster.kill("broker-1")
+    shutil.rmtree(cluster.folder("broker-1") / "data")
+    cluster.start("broker-1")
+    until("the new disk", lambda: cluster.log("broker-1").read_text().count('"registered"') > 1)
+    cluster.wait_in_sync()
+    cluster.kill("broker-2", "broker-3")
+    writer.write_everywhere(count=3)
+    restore(cluster, first="broker-3")
+    cluster.wait_until_equal()
+    writer.verify()
 
 
 def zero_a_sector(log):

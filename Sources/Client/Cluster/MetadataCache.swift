@@ -3,7 +3,7 @@ internal import Model
 /// The client's view of the cluster: nodes, topics and partition leaders.
 ///
 /// The view can be out of date but never moves backwards. A partition's leader is replaced only by one with the same or
-/// a higher epoch, and the node list only by one based on at least as many metadata records.
+/// a higher epoch, and the node list only by one that is at least as new.
 struct MetadataCache {
   /// The service that a node provides.
   enum Role: Int32, Hashable, Sendable { case coordinator = 1, broker, groupCoordinator }
@@ -32,14 +32,24 @@ struct MetadataCache {
     var partitions: [Partition]
   }
 
+  /// How far a node has followed the cluster's metadata. A recovery from a backup takes the offset back.
+  struct Progress: Comparable, Sendable {
+    var recoveryEpoch: Int32 = 0
+    var offset: Int64
+
+    static func < (one: Self, other: Self) -> Bool {
+      (one.recoveryEpoch, one.offset) < (other.recoveryEpoch, other.offset)
+    }
+  }
+
   /// Metadata received from a node.
   struct Update: Sendable {
     var topics: [Topic] = []
     var deleted: [TopicID] = []
     /// All nodes; empty if the update does not include them.
     var nodes: [Node] = []
-    /// The number of metadata records on which the update is based; nil if unknown.
-    var offset: Int64?
+    /// What the update is based on; nil if unknown.
+    var progress: Progress?
   }
 
   /// A change to the cached metadata.
@@ -53,7 +63,7 @@ struct MetadataCache {
   private(set) var nodes: [Node] = []
   /// Incremented with each change.
   private(set) var version = 0
-  private var nodesOffset: Int64 = -1
+  private var nodesProgress = Progress(offset: -1)
   /// The IDs of deleted topics, which nodes that are behind may still report.
   private var gone: Set<TopicID> = []
   /// The last IDs of topics that a node did not know.
@@ -63,8 +73,8 @@ struct MetadataCache {
   /// Applies an update and returns the resulting changes.
   mutating func apply(_ update: Update) -> [Change] {
     var changes: [Change] = []
-    if !update.nodes.isEmpty, update.offset ?? .max >= nodesOffset {
-      nodesOffset = update.offset ?? nodesOffset
+    if !update.nodes.isEmpty, update.progress ?? nodesProgress >= nodesProgress {
+      nodesProgress = update.progress ?? nodesProgress
       let sorted = update.nodes.sorted { ($0.role.rawValue, $0.id) < ($1.role.rawValue, $1.id) }
       if sorted != nodes {
         nodes = sorted
@@ -85,7 +95,7 @@ struct MetadataCache {
   /// True if the update is newer, and has other brokers active. Addresses do not count: they vary with the listener.
   func isBehind(_ update: Update) -> Bool {
     func active(_ nodes: [Node]) -> Set<Int32> { Set(nodes.filter { $0.role == .broker && $0.isActive }.map(\.id)) }
-    return update.offset ?? .min > nodesOffset && active(update.nodes) != active(nodes)
+    return update.progress ?? nodesProgress > nodesProgress && active(update.nodes) != active(nodes)
   }
 
   /// Removes a topic that a node does not know. That node may be behind, so the topic may return.

@@ -94,7 +94,7 @@ final class MetadataWatch {
   private func received(_ answer: NewswireV1.WatchTopicsResponse) {
     failures = 0
     let update = MetadataCache.Update(answer)
-    _ = described.apply(.init(nodes: update.nodes, offset: update.offset))
+    _ = described.apply(.init(nodes: update.nodes, progress: update.progress))
     link.apply(update)
   }
 

@@ -80,11 +80,14 @@ extension MetadataCache.Update {
     self.init(
       topics: answer.topics.compactMap { MetadataCache.Topic($0) },
       deleted: answer.deletedTopics.compactMap { TopicID(bytes: $0.topicID) },
-      nodes: answer.nodes.compactMap { MetadataCache.Node($0) }, offset: answer.metadataOffset)
+      nodes: answer.nodes.compactMap { MetadataCache.Node($0) },
+      progress: .init(recoveryEpoch: answer.recoveryEpoch, offset: answer.metadataOffset))
   }
 
   init(_ answer: NewswireV1.DescribeClusterResponse) {
-    self.init(nodes: answer.nodes.compactMap { MetadataCache.Node($0) }, offset: answer.metadataOffset)
+    self.init(
+      nodes: answer.nodes.compactMap { MetadataCache.Node($0) },
+      progress: .init(recoveryEpoch: answer.recoveryEpoch, offset: answer.metadataOffset))
   }
 
   init(_ answer: NewswireV1.DescribeTopicsResponse) {

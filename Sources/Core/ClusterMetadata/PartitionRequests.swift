@@ -21,9 +21,21 @@ public struct ElectLeaders: Hashable, Sendable {
     /// The first replica, if it is in sync.
     case preferred
     /// For a partition without a leader: any live replica whose log end is known. Acknowledged records may be lost.
-    case unclean([TopicPartition: [BrokerID: LogReach]])
+    case unclean([TopicPartition: [BrokerID: Candidate]])
     /// The same for partitions in doubt, but only if all their replicas can be compared.
-    case comparing([TopicPartition: [BrokerID: LogReach]])
+    case comparing([TopicPartition: [BrokerID: Candidate]])
+  }
+
+  /// A replica, as its broker describes it.
+  public struct Candidate: Hashable, Sendable {
+    let end: LogReach
+    let folder: UUID128?
+
+    /// Describes a log that reaches to `end`, in this disk folder if that is known.
+    public init(end: LogReach, folder: UUID128? = nil) {
+      self.end = end
+      self.folder = folder
+    }
   }
 
   /// A partition, as named by the administrator.

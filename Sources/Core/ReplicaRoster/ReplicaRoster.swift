@@ -18,6 +18,8 @@ public struct ReplicaRoster<Log> {
   private var told: (image: MetadataImage, registration: BrokerEpoch)?
   private var entries: [TopicPartition: Entry] = [:]
   private var unplaced: UnplacedReplicas<Log>
+  /// The folders that have yet to put aside their copy of a discarded replica.
+  private var clearing: [TopicPartition: Set<UUID128>] = [:]
   /// The effects of the current event.
   private var effects: [Effect] = []
 
@@ -36,7 +38,7 @@ public struct ReplicaRoster<Log> {
     switch event {
     case .registered(let epoch): registered(epoch, disks)
     case .metadataChanged(let image): follow(image, disks)
-    case .damageNoted(let place): if canBeginAnew(place, after: disks.damage(of: place)) { mend(place) }
+    case .damageNoted(let place): if canBeginAnew(place, disks) { mend(place) }
     case .opened(let place, let outcome): opened(place, outcome, disks)
     case .quarantined(let place, let outcome): quarantined(place, outcome, disks)
     case .removed(let place, let folder): removed(place, from: folder, disks)
@@ -71,7 +73,7 @@ public struct ReplicaRoster<Log> {
         if state.hasReplica(on: id) { assign(place, disks) } else { discard(place) }
       }
     }
-    let isOrphan = { (place: TopicPartition) in image.topic(place.topic) == nil }
+    let isOrphan = { (place: TopicPartition) in image.partition(place) == nil }
     for place in (entries.keys.filter(isOrphan) + unplaced.places.filter(isOrphan)).sorted() { discard(place) }
     effects.append(.applied(image))
   }
@@ -94,7 +96,7 @@ public struct ReplicaRoster<Log> {
       effects.append(.forgetDamage(place))
       return add(assignment, disks)
     }
-    if canBeginAnew(place, after: disks.damage(of: place)) { return mend(place) }
+    if canBeginAnew(place, disks) { return mend(place) }
     guard entry.stage == .serving else { return }
     noteIfMisplaced(assignment, in: entry.folder)
     effects.append(.update(assignment))
@@ -103,7 +105,7 @@ public struct ReplicaRoster<Log> {
   /// Has a replica begin anew if it is not in the folder that the metadata names, whose failure or loss alone would
   /// count. It has left this broker and returned between two images.
   private mutating func noteIfMisplaced(_ assignment: ReplicaAssignment, in folder: UUID128) {
-    guard let wanted = assignment.folder, wanted != folder else { return }
+    guard let wanted = assignment.folder, wanted != folder, !assignment.state.isInDoubt else { return }
     let finding = "partition \(assignment.place) belongs in the disk folder \(wanted), not in \(folder)"
     effects.append(.noteMisplaced(assignment, Refusal(.dataCorrupt, finding)))
   }
@@ -142,9 +144,10 @@ public struct ReplicaRoster<Log> {
       && assignment.state.replicas.count > 1
   }
 
-  /// True if a copy in another folder is the one that holds the acknowledged records.
+  /// True if a copy in another folder is the one that holds the acknowledged records. Metadata from a backup may
+  /// name a disk that has since been replaced.
   private func mayBeMisplaced(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) -> Bool {
-    guard let folder = assignment.folder, folders.contains(folder) else { return false }
+    guard let folder = assignment.folder, folders.contains(folder) || assignment.state.isInDoubt else { return false }
     return assignment.state.members.contains(id) && !isMissing(assignment, from: folder, disks)
   }
 
@@ -168,7 +171,7 @@ public struct ReplicaRoster<Log> {
       let damage = ReplicaDamage(
         failure.refusal("partition \(place)"), leaderEpoch: assignment.state.leaderEpoch, registration: registration)
       effects.append(.noteDamage(place, damage))
-      if canBeginAnew(place, after: disks.damage(of: place)) { mend(place) }
+      if canBeginAnew(place, disks) { mend(place) }
     }
   }
 
@@ -183,15 +186,16 @@ public struct ReplicaRoster<Log> {
     guard let entry = entries[place], entry.stage == .failed, folders.contains(entry.folder),
       let assignment = assignment(of: place)
     else { return }
-    if canBeginAnew(place, after: disks.damage(of: place)) { mend(place) } else { open(assignment, in: entry.folder) }
+    if canBeginAnew(place, disks) { mend(place) } else { open(assignment, in: entry.folder) }
   }
 
   // MARK: Replicas are mended
 
   /// True if the replica is damaged and nobody counts on its old contents any more: it is neither in sync nor eligible
   /// to lead, and that was decided in a later leader epoch or under a later registration than the damage.
-  private func canBeginAnew(_ place: TopicPartition, after damage: ReplicaDamage?) -> Bool {
-    guard let damage, entries[place]?.isAtRest == true, let state = applied?.partition(place) else { return false }
+  private func canBeginAnew(_ place: TopicPartition, _ disks: any DiskKnowledge) -> Bool {
+    guard let damage = disks.damage(of: place), entries[place]?.isAtRest == true, let state = applied?.partition(place)
+    else { return false }
     return state.leader != nil && state.leader != id && !state.members.contains(id)
       && (state.leaderEpoch > damage.found.leaderEpoch || damage.registration != registration)
   }
@@ -229,6 +233,7 @@ public struct ReplicaRoster<Log> {
     }
     for copy in unplaced.take(place) {
       entries[place] = Entry(stage: .deleting, folder: copy.folder)
+      clearing[place, default: []].insert(copy.folder)
       effects.append(.putAside(place, folder: copy.folder))
     }
   }
@@ -239,8 +244,9 @@ public struct ReplicaRoster<Log> {
 
   /// The replica may have been assigned to this broker again in the meantime.
   private mutating func removed(_ place: TopicPartition, from folder: UUID128, _ disks: any DiskKnowledge) {
-    guard entries[place] == Entry(stage: .deleting, folder: folder) else { return }
-    entries[place] = nil
+    clearing[place]?.remove(folder)
+    guard clearing[place]?.isEmpty ?? (entries[place] == Entry(stage: .deleting, folder: folder)) else { return }
+    (entries[place], clearing[place]) = (nil, nil)
     effects.append(.forgetDamage(place))
     if applied?.partition(place)?.hasReplica(on: id) == true { assign(place, disks) }
   }

@@ -7,6 +7,8 @@ internal import Transport
 
 /// Asks brokers for the log ends of partitions without a leader, before one of them is elected.
 struct LogEndQuery: Sendable {
+  typealias Candidate = ElectLeaders.Candidate
+
   private static let timeout = Duration.seconds(3)
 
   let channels: NodeChannels
@@ -15,14 +17,14 @@ struct LogEndQuery: Sendable {
   /// The log ends of all replicas that could be reached. Brokers that do not answer in time are left out.
   func ofReplicas(
     of places: [TopicPartition], in image: MetadataImage
-  ) async -> [TopicPartition: [BrokerID: LogReach]] {
+  ) async -> [TopicPartition: [BrokerID: Candidate]] {
     var asked: [BrokerID: [TopicPartition]] = [:]
     for place in places {
       guard let state = image.partition(place), state.leader == nil else { continue }
       for replica in state.replicas { asked[replica.broker, default: []].append(place) }
     }
-    var ends: [TopicPartition: [BrokerID: LogReach]] = [:]
-    await withTaskGroup(of: (BrokerID, [TopicPartition: LogReach]).self) { group in
+    var ends: [TopicPartition: [BrokerID: Candidate]] = [:]
+    await withTaskGroup(of: (BrokerID, [TopicPartition: Candidate]).self) { group in
       for (id, places) in asked {
         guard let broker = image.broker(id), broker.availability != .fenced,
           let address = broker.registration.listeners.first
@@ -38,13 +40,13 @@ struct LogEndQuery: Sendable {
 
   private func ends(
     of places: [TopicPartition], at address: ListenerAddress
-  ) async throws -> [TopicPartition: LogReach] {
+  ) async throws -> [TopicPartition: Candidate] {
     let byTopic = Dictionary(grouping: places, by: \.topic).sorted { $0.key < $1.key }
     var request = NewswireV1.DescribeLogsRequest(
       topics: byTopic.map { topic, places in
         NewswireV1.TopicPartitions(topicID: topic.bytes, partitions: places.map(\.partition.rawValue))
       })
-    var ends: [TopicPartition: LogReach] = [:]
+    var ends: [TopicPartition: Candidate] = [:]
     repeat {
       let answer = try await channels.channel(to: address, on: loop).unary(
         NewswireV1.Broker.describeLogs, request, options: CallOptions(timeout: Self.timeout))
@@ -52,7 +54,9 @@ struct LogEndQuery: Sendable {
       for log in answer.logs where log.error == nil && !log.leader {
         guard let topic = UUID128(bytes: log.topicID) else { continue }
         ends[TopicPartition(topic: topic, partition: PartitionIndex(log.partition))] =
-          MetadataCodec.position(lastEpoch: log.lastEpoch, endOffset: log.logEndOffset)
+          Candidate(
+            end: MetadataCodec.position(lastEpoch: log.lastEpoch, endOffset: log.logEndOffset),
+            folder: UUID128(bytes: log.folderID))
       }
       request.pageToken = answer.nextPageToken
     } while !request.pageToken.isEmpty

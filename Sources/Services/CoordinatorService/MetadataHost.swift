@@ -37,8 +37,6 @@ final class MetadataHost {
   private var isFromBackup = false
   /// True once that is recorded in the metadata.
   private var hasBegunRecovery = false
-  /// The nodes whose metadata is known to come from this process's history.
-  private var followers: Set<NodeName> = []
   /// Called when `hasBegunRecovery` becomes true.
   var onRecoveryBegun: @Sendable () -> Void = {}
   private static let retryAfter = Duration.seconds(1)
@@ -77,22 +75,18 @@ final class MetadataHost {
 
   /// Refuses a node that has followed newer or different metadata, up to the record `last` before `next`. It must not
   /// take this coordinator's for a continuation.
-  func checkHistory(of node: NodeName?, next: MetadataOffset, last: [UInt8]) throws(Refusal) {
+  func checkHistory(next: MetadataOffset, last: [UInt8], recoveryEpoch: LeaderEpoch) throws(Refusal) {
     let own = last.isEmpty ? nil : tail.records(from: MetadataOffset(next.rawValue - 1), limit: 1)?.first
-    let isSame = own.map { $0 == last } ?? (!isFromBackup || node.map(followers.contains) == true)
-    if next == .zero || (next <= core.committed.endOffset && isSame) {
-      if let node { followers.insert(node) }
-      return
-    }
-    noteBackup()
-    // The node is the only evidence, until it restarts.
-    guard hasBegunRecovery else {
+    let history = core.committed.history(upTo: next, recoveryEpoch: recoveryEpoch, differs: own != nil && own != last)
+    if history == .unknown { noteBackup() }
+    // The node may be the only evidence, until it restarts.
+    if isFromBackup, !hasBegunRecovery {
       throw Refusal(.coordinatorNotAvailable, "the coordinator is recovering from a backup")
     }
+    guard history != .shared else { return }
     throw Refusal(
       .clusterMismatch,
-      "the node has newer metadata than this coordinator, whose data folder may have been replaced by an older one; "
-        + "restart the node", field: "next_offset")
+      "the coordinator's metadata has been replaced by a backup; restart the node", field: "next_offset")
   }
 
   private func recover() {

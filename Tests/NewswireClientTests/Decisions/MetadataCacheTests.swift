@@ -115,10 +115,13 @@ struct MetadataCacheTests {
       .init(role: .broker, id: id, address: NodeAddress(host: "h", port: port), isActive: isActive)
     }
     var cache = MetadataCache()
-    #expect(cache.apply(.init(nodes: [node(2, 2), node(1, 1, isActive: false)], offset: 7)) == [.nodes])
+    #expect(
+      cache.apply(.init(nodes: [node(2, 2), node(1, 1, isActive: false)], progress: .init(offset: 7))) == [.nodes])
     #expect(cache.nodes(.broker).map(\.id) == [2, 1])
-    #expect(cache.apply(.init(nodes: [node(3, 3)], offset: 6)) == [])
-    #expect(cache.apply(.init(nodes: [node(3, 3)], offset: 8)) == [.nodes])
+    #expect(cache.apply(.init(nodes: [node(3, 3)], progress: .init(offset: 6))) == [])
+    #expect(cache.apply(.init(nodes: [node(4, 4)], progress: .init(offset: 8))) == [.nodes])
+    #expect(cache.apply(.init(nodes: [node(3, 3)], progress: .init(recoveryEpoch: 1, offset: 2))) == [.nodes])
+    #expect(cache.apply(.init(nodes: [node(4, 4)], progress: .init(offset: 9))) == [])
     #expect(cache.apply(.init()) == [])
     #expect(cache.address(.broker, 3)?.port == 3)
     #expect(cache.address(.coordinator, 3) == nil)

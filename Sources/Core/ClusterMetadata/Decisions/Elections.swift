@@ -15,12 +15,14 @@ extension Draft {
         case .preferred:
           let leader = try electPreferredLeader(place, state, validateOnly: request.validateOnly)
           return ElectLeaders.Outcome(target: target, leader: .success(leader))
-        case .comparing(let ends)
-        where !state.isInDoubt || living(state, ends[place] ?? [:]).count < state.replicas.count:
+        case .unclean(let all), .comparing(let all):
+          let candidates = all[place] ?? [:]
+          let (state, ends) = (state.relocated(to: candidates), candidates.mapValues(\.end))
           // A replica that is left out may be the only one with the latest records.
-          throw Refusal(.leaderNotAvailable, "\(name(place)) is not in doubt, or waits for some of its brokers")
-        case .unclean(let ends), .comparing(let ends):
-          return try electUncleanLeader(target, state, ends[place] ?? [:], validateOnly: request.validateOnly)
+          if case .comparing = request.kind, !state.isInDoubt || living(state, ends).count < state.replicas.count {
+            throw Refusal(.leaderNotAvailable, "\(name(place)) is not in doubt, or waits for some of its brokers")
+          }
+          return try electUncleanLeader(target, state, ends, validateOnly: request.validateOnly)
         }
       } catch {
         return ElectLeaders.Outcome(target: target, leader: .failure(error))

@@ -69,6 +69,7 @@ extension Draft {
   /// Creates a partition. As it is empty, all its active replicas are in sync; the first of them leads.
   private func newPartition(_ replicas: [ReplicaPlace]) -> PartitionState {
     let isr = replicas.filter { image.broker($0.broker)?.availability(of: $0.folder) == .active }.map(\.broker)
-    return PartitionState(replicas: replicas, isr: isr, leader: isr.first, leaderEpoch: .zero, epoch: .zero)
+    return PartitionState(
+      replicas: replicas, isr: isr, leader: isr.first, leaderEpoch: image.recoveryEpoch, epoch: .zero)
   }
 }

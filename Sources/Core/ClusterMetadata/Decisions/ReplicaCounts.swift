@@ -31,7 +31,8 @@ struct ReplicaCounts: Sendable {
     case .featureLevelSet, .clusterCreated, .coordinatorActivated, .brokerRegistered, .brokerAvailabilityChanged,
       .brokerDrainChanged, .brokerFoldersChanged, .brokerRemoved, .groupCoordinatorRegistered,
       .groupCoordinatorLivenessChanged,
-      .groupShardOwnerChanged, .topicCreated, .topicConfigurationChanged, .producerIDsAllocated, .requestRemembered:
+      .groupShardOwnerChanged, .topicCreated, .topicConfigurationChanged, .producerIDsAllocated, .recoveryBegun,
+      .requestRemembered:
       break
     }
   }

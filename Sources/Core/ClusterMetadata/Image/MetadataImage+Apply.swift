@@ -35,6 +35,7 @@ extension MetadataImage {
       guard partition(place) != nil else { return }
       topicsByID[place.topic]?.partitions[Int(place.partition.rawValue)] = state
     case .producerIDsAllocated(let end): nextProducerID = end
+    case .recoveryBegun(let epoch): recoveryEpoch = epoch
     case .requestRemembered(let request): remember(request)
     }
   }

@@ -17,6 +17,7 @@ extension MetadataImage {
     records += groupShards.enumerated().filter { $0.element.epoch != .zero || $0.element.owner != nil }
       .map { .groupShardOwnerChanged(shard: PartitionIndex(Int32($0.offset)), $0.element) }
     if nextProducerID != ProducerID(0) { records.append(.producerIDsAllocated(end: nextProducerID)) }
+    if recoveryEpoch != .zero { records.append(.recoveryBegun(epoch: recoveryEpoch)) }
     records += rememberedOrder.compactMap { rememberedByID[$0] }.map { .requestRemembered($0) }
     return records
   }

@@ -13,6 +13,9 @@ public struct MetadataImage: Hashable, Sendable {
   public internal(set) var cluster: ClusterIdentity?
   /// The first producer ID that has not been allocated.
   public internal(set) var nextProducerID = ProducerID(0)
+  /// The lowest leader epoch since the last recovery from a backup; zero if there has been none. Offsets of the metadata
+  /// log can only be compared between images that agree in it.
+  public internal(set) var recoveryEpoch = LeaderEpoch.zero
 
   var coordinatorsByID: [CoordinatorID: CoordinatorRegistration] = [:]
   /// The most recently activated coordinator; nil if there has been none.

@@ -39,6 +39,8 @@ public enum MetadataRecord: Hashable, Sendable {
   case partitionChanged(TopicPartition, PartitionState)
   /// All producer IDs below this one have been allocated.
   case producerIDsAllocated(end: ProducerID)
+  /// The metadata so far is from a backup. Leader epochs below `epoch` may have been used since.
+  case recoveryBegun(epoch: LeaderEpoch)
   /// An administrator's request was carried out. Retries get the same answer and change nothing.
   case requestRemembered(RememberedRequest)
 }

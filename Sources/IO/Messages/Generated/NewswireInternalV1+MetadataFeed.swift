@@ -13,6 +13,8 @@ extension NewswireInternalV1 {
     public var nextOffset: Int64 = 0
     /// The record before `next_offset`, as received; empty if it came with a snapshot.
     public var lastRecord: [UInt8] = []
+    /// That of the last RecoveryBegunRecord that the caller has applied; 0 if there is none.
+    public var recoveryEpoch: Int32 = 0
 
     /// The message with every field at its default.
     public init() {}
@@ -21,11 +23,13 @@ extension NewswireInternalV1 {
     public init(
       clusterID: [UInt8] = [],
       nextOffset: Int64 = 0,
-      lastRecord: [UInt8] = []
+      lastRecord: [UInt8] = [],
+      recoveryEpoch: Int32 = 0
     ) {
       self.clusterID = clusterID
       self.nextOffset = nextOffset
       self.lastRecord = lastRecord
+      self.recoveryEpoch = recoveryEpoch
     }
   }
 
@@ -114,6 +118,7 @@ extension NewswireInternalV1.WatchMetadataRequest: WireMessage {
     self.clusterID = CValue.bytes(wire.pointee.cluster_id)
     self.nextOffset = wire.pointee.next_offset
     self.lastRecord = CValue.bytes(wire.pointee.last_record)
+    self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__WatchMetadataRequest>, in arena: Arena) {
@@ -121,6 +126,7 @@ extension NewswireInternalV1.WatchMetadataRequest: WireMessage {
     wire.pointee.cluster_id = arena.bytes(self.clusterID)
     wire.pointee.next_offset = self.nextOffset
     wire.pointee.last_record = arena.bytes(self.lastRecord)
+    wire.pointee.recovery_epoch = self.recoveryEpoch
   }
 }
 

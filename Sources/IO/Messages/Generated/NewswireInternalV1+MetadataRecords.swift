@@ -49,6 +49,8 @@ extension NewswireInternalV1 {
     public static let requestRemembered = Self(rawValue: 17)
     /// BrokerFoldersRecord.
     public static let brokerFolders = Self(rawValue: 18)
+    /// RecoveryBegunRecord.
+    public static let recoveryBegun = Self(rawValue: 19)
   }
 
   /// Whether a broker can lead partitions.
@@ -544,6 +546,22 @@ extension NewswireInternalV1 {
       nextProducerID: Int64 = 0
     ) {
       self.nextProducerID = nextProducerID
+    }
+  }
+
+  /// The metadata so far is from a backup.
+  public struct RecoveryBegunRecord: Message {
+    /// The lowest leader epoch from here on.
+    public var recoveryEpoch: Int32 = 0
+
+    /// The message with every field at its default.
+    public init() {}
+
+    /// The message with these fields; what is left out has its default.
+    public init(
+      recoveryEpoch: Int32 = 0
+    ) {
+      self.recoveryEpoch = recoveryEpoch
     }
   }
 
@@ -1076,6 +1094,27 @@ extension NewswireInternalV1.ProducerIdsAllocatedRecord: WireMessage {
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ProducerIdsAllocatedRecord>, in arena: Arena) {
     newswire__internal__v1__producer_ids_allocated_record__init(wire)
     wire.pointee.next_producer_id = self.nextProducerID
+  }
+}
+
+extension NewswireInternalV1.RecoveryBegunRecord: WireMessage {
+  /// The message's full name.
+  public static let messageName = "newswire.internal.v1.RecoveryBegunRecord"
+  package typealias Wire = Newswire__Internal__V1__RecoveryBegunRecord
+  package static let schema = MessageSchema(of: Newswire__Internal__V1__RecoveryBegunRecord.self, newswire__internal__v1__recovery_begun_record__init)
+
+  /// Reads the message from its bytes; throws if they are not exactly one.
+  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  /// The message as bytes.
+  public func encoded() -> EncodedMessage { WireCodec.encode(self) }
+
+  package init(wire: UnsafePointer<Newswire__Internal__V1__RecoveryBegunRecord>) {
+    self.recoveryEpoch = wire.pointee.recovery_epoch
+  }
+
+  package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__RecoveryBegunRecord>, in arena: Arena) {
+    newswire__internal__v1__recovery_begun_record__init(wire)
+    wire.pointee.recovery_epoch = self.recoveryEpoch
   }
 }
 

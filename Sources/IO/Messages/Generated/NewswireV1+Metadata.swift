@@ -55,9 +55,11 @@ extension NewswireV1 {
     ///
     /// Nil if it is not there.
     public var activeCoordinatorID: Int32? = nil
-    /// The number of metadata records that this node has applied. Of two responses, the one with the higher number is
-    /// newer.
+    /// The number of metadata records that this node has applied. Of two responses with the same `recovery_epoch`, the
+    /// one with the higher number is newer.
     public var metadataOffset: Int64 = 0
+    /// Rises when the cluster's metadata is restored from a backup, which takes `metadata_offset` back; 0 until then.
+    public var recoveryEpoch: Int32 = 0
 
     /// The message with every field at its default.
     public init() {}
@@ -67,12 +69,14 @@ extension NewswireV1 {
       clusterID: String = "",
       nodes: [NewswireV1.Node] = [],
       activeCoordinatorID: Int32? = nil,
-      metadataOffset: Int64 = 0
+      metadataOffset: Int64 = 0,
+      recoveryEpoch: Int32 = 0
     ) {
       self.clusterID = clusterID
       self.nodes = nodes
       self.activeCoordinatorID = activeCoordinatorID
       self.metadataOffset = metadataOffset
+      self.recoveryEpoch = recoveryEpoch
     }
   }
 
@@ -295,6 +299,8 @@ extension NewswireV1 {
     public var metadataOffset: Int64 = 0
     /// The cluster's id, a UUID of 36 characters; in the first response.
     public var clusterID: String = ""
+    /// As in DescribeClusterResponse.
+    public var recoveryEpoch: Int32 = 0
 
     /// The message with every field at its default.
     public init() {}
@@ -306,7 +312,8 @@ extension NewswireV1 {
       nodes: [NewswireV1.Node] = [],
       complete: Bool = false,
       metadataOffset: Int64 = 0,
-      clusterID: String = ""
+      clusterID: String = "",
+      recoveryEpoch: Int32 = 0
     ) {
       self.topics = topics
       self.deletedTopics = deletedTopics
@@ -314,6 +321,7 @@ extension NewswireV1 {
       self.complete = complete
       self.metadataOffset = metadataOffset
       self.clusterID = clusterID
+      self.recoveryEpoch = recoveryEpoch
     }
   }
 
@@ -386,6 +394,7 @@ extension NewswireV1.DescribeClusterResponse: WireMessage {
     self.nodes = CValue.messages(wire.pointee.nodes, wire.pointee.n_nodes)
     if wire.pointee.active_coordinator_presence_case.rawValue == 3 { self.activeCoordinatorID = wire.pointee.active_coordinator_id }
     self.metadataOffset = wire.pointee.metadata_offset
+    self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeClusterResponse>, in arena: Arena) {
@@ -397,6 +406,7 @@ extension NewswireV1.DescribeClusterResponse: WireMessage {
       wire.pointee.active_coordinator_id = value
     }
     wire.pointee.metadata_offset = self.metadataOffset
+    wire.pointee.recovery_epoch = self.recoveryEpoch
   }
 }
 
@@ -605,6 +615,7 @@ extension NewswireV1.WatchTopicsResponse: WireMessage {
     self.complete = wire.pointee.complete != 0
     self.metadataOffset = wire.pointee.metadata_offset
     self.clusterID = CValue.string(wire.pointee.cluster_id)
+    self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__WatchTopicsResponse>, in arena: Arena) {
@@ -615,5 +626,6 @@ extension NewswireV1.WatchTopicsResponse: WireMessage {
     wire.pointee.complete = self.complete ? 1 : 0
     wire.pointee.metadata_offset = self.metadataOffset
     wire.pointee.cluster_id = arena.string(self.clusterID)
+    wire.pointee.recovery_epoch = self.recoveryEpoch
   }
 }

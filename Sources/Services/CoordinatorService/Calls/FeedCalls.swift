@@ -20,7 +20,7 @@ struct FeedCalls {
     router.serverStreaming(NewswireInternalV1.MetadataFeed.watchMetadata) { [self] request, writer, context in
       // Nodes follow the metadata for as long as they live.
       defer { lost(context) }
-      try await watch(request, by: context.callingNode) { try await writer.write($0) }
+      try await watch(request) { try await writer.write($0) }
     }
   }
 
@@ -34,7 +34,7 @@ struct FeedCalls {
   }
 
   private func watch(
-    _ request: Wire.WatchMetadataRequest, by node: NodeName?, write: (Wire.WatchMetadataResponse) async throws -> Void
+    _ request: Wire.WatchMetadataRequest, write: (Wire.WatchMetadataResponse) async throws -> Void
   ) async throws {
     var image = view.image
     if image.cluster == nil { image = try await view.image(after: image.endOffset) }
@@ -45,7 +45,9 @@ struct FeedCalls {
         field: "cluster_id")
     }
     var next = MetadataOffset(max(request.nextOffset, 0))
-    try await host.run { [next] in try $0.checkHistory(of: node, next: next, last: request.lastRecord) }
+    try await host.run { [next] in
+      try $0.checkHistory(next: next, last: request.lastRecord, recoveryEpoch: LeaderEpoch(request.recoveryEpoch))
+    }
     while true {
       let from = next
       if let records = try await host.run({ $0.committedRecords(from: from, limit: Self.recordsPerAnswer) }) {

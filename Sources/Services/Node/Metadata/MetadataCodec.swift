@@ -54,6 +54,7 @@ public enum MetadataCodec {
       (.topicConfiguration, Wire.TopicConfigurationRecord(topicID: id.bytes, overrides: wire(overrides)))
     case .partitionCreated(let place, let state): (.partitionCreated, message(place, state))
     case .partitionChanged(let place, let state): (.partitionChanged, message(place, state))
+    case .recoveryBegun(let epoch): (.recoveryBegun, Wire.RecoveryBegunRecord(recoveryEpoch: epoch.rawValue))
     case .producerIDsAllocated(let end):
       (.producerIDsAllocated, Wire.ProducerIdsAllocatedRecord(nextProducerID: end.rawValue))
     case .requestRemembered(let request):

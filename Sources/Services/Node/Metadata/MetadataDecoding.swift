@@ -63,6 +63,8 @@ extension MetadataCodec {
       let message = try Wire.GroupCoordinatorLivenessRecord(decoding: body)
       return .groupCoordinatorLivenessChanged(GroupCoordinatorID(message.nodeID), isLive: message.live)
     case .groupShardOwner: return shardOwner(try Wire.GroupShardOwnerRecord(decoding: body))
+    case .recoveryBegun:
+      return .recoveryBegun(epoch: LeaderEpoch(try Wire.RecoveryBegunRecord(decoding: body).recoveryEpoch))
     case .producerIDsAllocated:
       return .producerIDsAllocated(end: ProducerID(try Wire.ProducerIdsAllocatedRecord(decoding: body).nextProducerID))
     case .requestRemembered:

@@ -40,7 +40,7 @@ extension MetadataImage {
     NewswireV1.DescribeClusterResponse(
       clusterID: cluster?.id.description ?? "", nodes: nodeDescriptions(listener: listener),
       activeCoordinatorID: activeCoordinator?.rawValue,
-      metadataOffset: endOffset.rawValue)
+      metadataOffset: endOffset.rawValue, recoveryEpoch: recoveryEpoch.rawValue)
   }
 
   func nodeDescriptions(listener: String) -> [NewswireV1.Node] {

@@ -54,7 +54,7 @@ public struct MetadataReplica: Sendable {
     var told = ToldMetadata(view.image)
     let request = NewswireInternalV1.WatchMetadataRequest(
       clusterID: told.image.cluster?.id.bytes ?? [], nextOffset: told.image.endOffset.rawValue,
-      lastRecord: last.end == told.image.endOffset ? last.bytes : [])
+      lastRecord: last.end == told.image.endOffset ? last.bytes : [], recoveryEpoch: told.image.recoveryEpoch.rawValue)
     let stream = coordinators.stream(
       NewswireInternalV1.MetadataFeed.watchMetadata, options: CallOptions(waitForReady: true))
     defer { stream.cancel() }

@@ -48,6 +48,7 @@ struct TopicWatch {
     for index in answers.indices {
       answers[index].complete = !isFirst || index == last
       answers[index].metadataOffset = image.endOffset.rawValue
+      answers[index].recoveryEpoch = image.recoveryEpoch.rawValue
     }
     return answers
   }

@@ -436,7 +436,7 @@ const ProtobufCMessageDescriptor newswire__v1__describe_cluster_request__descrip
   (ProtobufCMessageInit) newswire__v1__describe_cluster_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__describe_cluster_response__field_descriptors[4] =
+static const ProtobufCFieldDescriptor newswire__v1__describe_cluster_response__field_descriptors[5] =
 {
   {
     "cluster_id",
@@ -486,17 +486,30 @@ static const ProtobufCFieldDescriptor newswire__v1__describe_cluster_response__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "recovery_epoch",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__DescribeClusterResponse, recovery_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__describe_cluster_response__field_indices_by_name[] = {
   2,   /* field[2] = active_coordinator_id */
   0,   /* field[0] = cluster_id */
   3,   /* field[3] = metadata_offset */
   1,   /* field[1] = nodes */
+  4,   /* field[4] = recovery_epoch */
 };
 static const ProtobufCIntRange newswire__v1__describe_cluster_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor newswire__v1__describe_cluster_response__descriptor =
 {
@@ -506,7 +519,7 @@ const ProtobufCMessageDescriptor newswire__v1__describe_cluster_response__descri
   "Newswire__V1__DescribeClusterResponse",
   "newswire.v1",
   sizeof(Newswire__V1__DescribeClusterResponse),
-  4,
+  5,
   newswire__v1__describe_cluster_response__field_descriptors,
   newswire__v1__describe_cluster_response__field_indices_by_name,
   1,  newswire__v1__describe_cluster_response__number_ranges,
@@ -1130,7 +1143,7 @@ const ProtobufCMessageDescriptor newswire__v1__watch_topics_request__descriptor 
   (ProtobufCMessageInit) newswire__v1__watch_topics_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__watch_topics_response__field_descriptors[6] =
+static const ProtobufCFieldDescriptor newswire__v1__watch_topics_response__field_descriptors[7] =
 {
   {
     "topics",
@@ -1204,6 +1217,18 @@ static const ProtobufCFieldDescriptor newswire__v1__watch_topics_response__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "recovery_epoch",
+    7,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__WatchTopicsResponse, recovery_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__watch_topics_response__field_indices_by_name[] = {
   5,   /* field[5] = cluster_id */
@@ -1211,12 +1236,13 @@ static const unsigned newswire__v1__watch_topics_response__field_indices_by_name
   1,   /* field[1] = deleted_topics */
   4,   /* field[4] = metadata_offset */
   2,   /* field[2] = nodes */
+  6,   /* field[6] = recovery_epoch */
   0,   /* field[0] = topics */
 };
 static const ProtobufCIntRange newswire__v1__watch_topics_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor newswire__v1__watch_topics_response__descriptor =
 {
@@ -1226,7 +1252,7 @@ const ProtobufCMessageDescriptor newswire__v1__watch_topics_response__descriptor
   "Newswire__V1__WatchTopicsResponse",
   "newswire.v1",
   sizeof(Newswire__V1__WatchTopicsResponse),
-  6,
+  7,
   newswire__v1__watch_topics_response__field_descriptors,
   newswire__v1__watch_topics_response__field_indices_by_name,
   1,  newswire__v1__watch_topics_response__number_ranges,

@@ -70,6 +70,7 @@ struct  Newswire__V1__DescribeClusterResponse
   size_t n_nodes;
   Newswire__V1__Node **nodes;
   int64_t metadata_offset;
+  int32_t recovery_epoch;
   Newswire__V1__DescribeClusterResponse__ActiveCoordinatorPresenceCase active_coordinator_presence_case;
   union {
     int32_t active_coordinator_id;
@@ -77,7 +78,7 @@ struct  Newswire__V1__DescribeClusterResponse
 };
 #define NEWSWIRE__V1__DESCRIBE_CLUSTER_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__describe_cluster_response__descriptor) \
-    , (char *)protobuf_c_empty_string, 0,NULL, 0, NEWSWIRE__V1__DESCRIBE_CLUSTER_RESPONSE__ACTIVE_COORDINATOR_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, 0,NULL, 0, 0, NEWSWIRE__V1__DESCRIBE_CLUSTER_RESPONSE__ACTIVE_COORDINATOR_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__Node
@@ -208,10 +209,11 @@ struct  Newswire__V1__WatchTopicsResponse
   protobuf_c_boolean complete;
   int64_t metadata_offset;
   char *cluster_id;
+  int32_t recovery_epoch;
 };
 #define NEWSWIRE__V1__WATCH_TOPICS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__watch_topics_response__descriptor) \
-    , 0,NULL, 0,NULL, 0,NULL, 0, 0, (char *)protobuf_c_empty_string }
+    , 0,NULL, 0,NULL, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0 }
 
 
 /* Newswire__V1__DescribeClusterRequest methods */

@@ -97,7 +97,7 @@ void   newswire__internal__v1__watch_metadata_response__free_unpacked
   assert(message->base.descriptor == &newswire__internal__v1__watch_metadata_response__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
-static const ProtobufCFieldDescriptor newswire__internal__v1__watch_metadata_request__field_descriptors[3] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__watch_metadata_request__field_descriptors[4] =
 {
   {
     "cluster_id",
@@ -135,16 +135,29 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__watch_metadata_req
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "recovery_epoch",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__WatchMetadataRequest, recovery_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__internal__v1__watch_metadata_request__field_indices_by_name[] = {
   0,   /* field[0] = cluster_id */
   2,   /* field[2] = last_record */
   1,   /* field[1] = next_offset */
+  3,   /* field[3] = recovery_epoch */
 };
 static const ProtobufCIntRange newswire__internal__v1__watch_metadata_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__watch_metadata_request__descriptor =
 {
@@ -154,7 +167,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__watch_metadata_request_
   "Newswire__Internal__V1__WatchMetadataRequest",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__WatchMetadataRequest),
-  3,
+  4,
   newswire__internal__v1__watch_metadata_request__field_descriptors,
   newswire__internal__v1__watch_metadata_request__field_indices_by_name,
   1,  newswire__internal__v1__watch_metadata_request__number_ranges,

@@ -862,6 +862,51 @@ void   newswire__internal__v1__producer_ids_allocated_record__free_unpacked
   assert(message->base.descriptor == &newswire__internal__v1__producer_ids_allocated_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   newswire__internal__v1__recovery_begun_record__init
+                     (Newswire__Internal__V1__RecoveryBegunRecord         *message)
+{
+  static const Newswire__Internal__V1__RecoveryBegunRecord init_value = NEWSWIRE__INTERNAL__V1__RECOVERY_BEGUN_RECORD__INIT;
+  *message = init_value;
+}
+size_t newswire__internal__v1__recovery_begun_record__get_packed_size
+                     (const Newswire__Internal__V1__RecoveryBegunRecord *message)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__recovery_begun_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t newswire__internal__v1__recovery_begun_record__pack
+                     (const Newswire__Internal__V1__RecoveryBegunRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__recovery_begun_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t newswire__internal__v1__recovery_begun_record__pack_to_buffer
+                     (const Newswire__Internal__V1__RecoveryBegunRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__recovery_begun_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Newswire__Internal__V1__RecoveryBegunRecord *
+       newswire__internal__v1__recovery_begun_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Newswire__Internal__V1__RecoveryBegunRecord *)
+     protobuf_c_message_unpack (&newswire__internal__v1__recovery_begun_record__descriptor,
+                                allocator, len, data);
+}
+void   newswire__internal__v1__recovery_begun_record__free_unpacked
+                     (Newswire__Internal__V1__RecoveryBegunRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &newswire__internal__v1__recovery_begun_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   newswire__internal__v1__remembered_topic__init
                      (Newswire__Internal__V1__RememberedTopic         *message)
 {
@@ -2233,6 +2278,44 @@ const ProtobufCMessageDescriptor newswire__internal__v1__producer_ids_allocated_
   (ProtobufCMessageInit) newswire__internal__v1__producer_ids_allocated_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
+static const ProtobufCFieldDescriptor newswire__internal__v1__recovery_begun_record__field_descriptors[1] =
+{
+  {
+    "recovery_epoch",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__RecoveryBegunRecord, recovery_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned newswire__internal__v1__recovery_begun_record__field_indices_by_name[] = {
+  0,   /* field[0] = recovery_epoch */
+};
+static const ProtobufCIntRange newswire__internal__v1__recovery_begun_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor newswire__internal__v1__recovery_begun_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "newswire.internal.v1.RecoveryBegunRecord",
+  "RecoveryBegunRecord",
+  "Newswire__Internal__V1__RecoveryBegunRecord",
+  "newswire.internal.v1",
+  sizeof(Newswire__Internal__V1__RecoveryBegunRecord),
+  1,
+  newswire__internal__v1__recovery_begun_record__field_descriptors,
+  newswire__internal__v1__recovery_begun_record__field_indices_by_name,
+  1,  newswire__internal__v1__recovery_begun_record__number_ranges,
+  (ProtobufCMessageInit) newswire__internal__v1__recovery_begun_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
 static const ProtobufCFieldDescriptor newswire__internal__v1__remembered_topic__field_descriptors[2] =
 {
   {
@@ -2335,7 +2418,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__request_remembered_reco
   (ProtobufCMessageInit) newswire__internal__v1__request_remembered_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCEnumValue newswire__internal__v1__metadata_record_type__enum_values_by_number[19] =
+static const ProtobufCEnumValue newswire__internal__v1__metadata_record_type__enum_values_by_number[20] =
 {
   { "METADATA_RECORD_TYPE_UNSPECIFIED", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_UNSPECIFIED", 0 },
   { "METADATA_RECORD_TYPE_FEATURE_LEVEL", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_FEATURE_LEVEL", 1 },
@@ -2356,11 +2439,12 @@ static const ProtobufCEnumValue newswire__internal__v1__metadata_record_type__en
   { "METADATA_RECORD_TYPE_PRODUCER_IDS_ALLOCATED", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_PRODUCER_IDS_ALLOCATED", 16 },
   { "METADATA_RECORD_TYPE_REQUEST_REMEMBERED", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_REQUEST_REMEMBERED", 17 },
   { "METADATA_RECORD_TYPE_BROKER_FOLDERS", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_BROKER_FOLDERS", 18 },
+  { "METADATA_RECORD_TYPE_RECOVERY_BEGUN", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_RECOVERY_BEGUN", 19 },
 };
 static const ProtobufCIntRange newswire__internal__v1__metadata_record_type__value_ranges[] = {
-{0, 0},{0, 19}
+{0, 0},{0, 20}
 };
-static const ProtobufCEnumValueIndex newswire__internal__v1__metadata_record_type__enum_values_by_name[19] =
+static const ProtobufCEnumValueIndex newswire__internal__v1__metadata_record_type__enum_values_by_name[20] =
 {
   { "METADATA_RECORD_TYPE_BROKER_AVAILABILITY", 5 },
   { "METADATA_RECORD_TYPE_BROKER_DRAIN", 6 },
@@ -2376,6 +2460,7 @@ static const ProtobufCEnumValueIndex newswire__internal__v1__metadata_record_typ
   { "METADATA_RECORD_TYPE_PARTITION_CHANGED", 15 },
   { "METADATA_RECORD_TYPE_PARTITION_CREATED", 14 },
   { "METADATA_RECORD_TYPE_PRODUCER_IDS_ALLOCATED", 16 },
+  { "METADATA_RECORD_TYPE_RECOVERY_BEGUN", 19 },
   { "METADATA_RECORD_TYPE_REQUEST_REMEMBERED", 17 },
   { "METADATA_RECORD_TYPE_TOPIC_CONFIGURATION", 13 },
   { "METADATA_RECORD_TYPE_TOPIC_CREATED", 11 },
@@ -2389,9 +2474,9 @@ const ProtobufCEnumDescriptor newswire__internal__v1__metadata_record_type__desc
   "MetadataRecordType",
   "Newswire__Internal__V1__MetadataRecordType",
   "newswire.internal.v1",
-  19,
+  20,
   newswire__internal__v1__metadata_record_type__enum_values_by_number,
-  19,
+  20,
   newswire__internal__v1__metadata_record_type__enum_values_by_name,
   1,
   newswire__internal__v1__metadata_record_type__value_ranges,

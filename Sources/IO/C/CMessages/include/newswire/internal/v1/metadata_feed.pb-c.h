@@ -30,10 +30,11 @@ struct  Newswire__Internal__V1__WatchMetadataRequest
   ProtobufCBinaryData cluster_id;
   int64_t next_offset;
   ProtobufCBinaryData last_record;
+  int32_t recovery_epoch;
 };
 #define NEWSWIRE__INTERNAL__V1__WATCH_METADATA_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__watch_metadata_request__descriptor) \
-    , {0,NULL}, 0, {0,NULL} }
+    , {0,NULL}, 0, {0,NULL}, 0 }
 
 
 typedef enum {
