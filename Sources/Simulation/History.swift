@@ -35,7 +35,9 @@ public final class History {
     self.seed = seed
     self.plan = plan
     world = World(seed: seed, wiring: wiring, isTracing: isTracing)
-    cluster = SimulatedCluster(brokers: plan.brokers, groupCoordinators: plan.groupMembers > 0 ? 2 : 0, in: world)
+    cluster = SimulatedCluster(
+      brokers: plan.brokers, groupCoordinators: plan.groupMembers > 0 ? 2 : 0,
+      flush: seed % 7 == 6 && plan.brokers >= 3 ? .os : .disk, in: world)
   }
 
   /// The latest events of each partition; empty unless the run is traced.
@@ -104,7 +106,9 @@ public final class History {
   private func createTopics() {
     let kept = CreateTopics.NewTopic(
       id: topic, name: "news", partitionCount: keptPlaces.count, replicationFactor: min(3, plan.brokers))
-    let request = CreateTopics(topics: [kept] + cleanedTopics)
+    var topics = [kept] + cleanedTopics
+    for index in topics.indices { topics[index].overrides["flush"] = cluster.flush.rawValue }
+    let request = CreateTopics(topics: topics)
     cluster.coordinator?.request(.createTopics(request)) { [world] answer in
       guard case .success(.topicsCreated(let topics)) = answer,
         topics.allSatisfy({ if case .success = $0 { true } else { false } })

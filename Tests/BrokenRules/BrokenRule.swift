@@ -23,6 +23,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
   case deletesAlone = "records count as deleted when the leader alone has given them up"
   case feedsWhoMissedMarks = "a follower goes on behind tombstones that are gone"
   case takesMissingForNew = "a log that has vanished is taken for one that was never created"
+  case trustsUnsynced = "a log that is never synced counts as whole after a crash"
 
   /// The wiring that breaks the rule.
   func wiring() -> Wiring {
@@ -43,6 +44,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
     case .deletesAlone: DeletesAlone()
     case .feedsWhoMissedMarks: FeedsWhoMissedMarks()
     case .takesMissingForNew: TakesMissingForNew()
+    case .trustsUnsynced: TrustsUnsynced()
     }
   }
 
@@ -103,6 +105,14 @@ private final class LeadsOnUnderOldEpoch: Wiring {
       return request
     }
     return .registerBroker(RegisterBroker(registration: known.registration, clusterID: nil))
+  }
+}
+
+private final class TrustsUnsynced: Wiring {
+  override func request(_ request: MetadataRequest, in image: MetadataImage) -> MetadataRequest {
+    guard case .registerBroker(var registration) = request else { return request }
+    registration.unsynced = [:]
+    return .registerBroker(registration)
   }
 }
 

@@ -101,8 +101,8 @@ struct DamageTests {
     #expect(try state(cluster).eligibleLeaders.isEmpty && state(cluster).damaged.isEmpty)
   }
 
-  @Test("what is never synced does not count after a power failure, until all have had one")
-  func powerFailure() throws {
+  @Test("what is never synced does not count after a power failure, until all have had one", arguments: ["os", "disk"])
+  func powerFailure(flushMeanwhile: String) throws {
     var cluster = try Cluster(brokers: 2)
     try cluster.create("orders", assignments: [[1, 2]], overrides: ["flush": "os"])
     try cluster.create("synced", assignments: [[1, 2]])
@@ -116,12 +116,27 @@ struct DamageTests {
     try cluster.pass(.seconds(5), alive: [1])
     #expect(try state(cluster).isr == ids(1) && state(cluster).eligibleLeaders == ids(2))
     try cluster.pass(.seconds(5))
+    let topic = try cluster.place("orders", 0).topic
+    try cluster.ask(.alterTopics(AlterTopics(changes: [.init(topic: .id(topic), set: ["flush": flushMeanwhile])])))
     // Broker 1 may still have everything.
     try restart(2, .nothing)
     #expect(try state(cluster).leader == nil)
     #expect(try cluster.partitions("synced").first?.leader == BrokerID(2))
     try restart(1, position(0, 40))
     #expect(try state(cluster).leader == BrokerID(1))
+  }
+
+  @Test("what is never synced is not given up for a broker whose crash is not known yet")
+  func crashesInTurn() throws {
+    var cluster = try Cluster(brokers: 3)
+    try cluster.create("orders", assignments: [[1, 2, 3]], overrides: ["flush": "os"])
+    for (id, left) in [(Int32(1), position(0, 40)), (2, position(0, 40)), (3, position(0, 10))] {
+      let registration = Cluster.registration(broker: id, incarnation: 2)
+      let unsynced = [try cluster.place("orders", 0): left]
+      try cluster.ask(.registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
+      try cluster.heartbeat(id)
+    }
+    #expect(try state(cluster).leader == BrokerID(2))
   }
 
   @Test("nobody leads by itself when nothing is left anywhere")

@@ -41,6 +41,7 @@ struct MetadataCodecTests {
     .topicConfigurationChanged(id, overrides: [:]),
     .partitionCreated(TopicPartition(topic: id, partition: PartitionIndex(0)), state),
     .partitionChanged(TopicPartition(topic: id, partition: PartitionIndex(5)), state),
+    .topicSynced(TopicID(high: 1, low: 2), since: MetadataOffset(70)),
     .recoveryBegun(epoch: LeaderEpoch(30_000_000)),
     .producerIDsAllocated(end: ProducerID(1000)),
     .requestRemembered(RememberedRequest(id: "CreateTopics/x", topics: [.init(name: "orders", id: id)])),

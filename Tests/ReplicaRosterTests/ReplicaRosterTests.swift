@@ -8,14 +8,22 @@ private let (first, second, absent) = (UUID128(high: 0, low: 1), UUID128(high: 0
 private let place = TopicPartition(topic: UUID128(high: 7, low: 7), partition: PartitionIndex(0))
 private let rot = LogFailure.damaged(file: "manifest", position: 0, finding: "rot")
 
+private struct Log: ReplicaLog {
+  var reach = LogReach.nothing
+}
+
 /// Broker 1 with two disk folders. It tells its effects in words, with folders by number.
 private struct Host: DiskKnowledge {
   var held: Set<UUID128> = []
   var damage: ReplicaDamage?
-  private var roster: ReplicaRoster<Void>
+  private var roster: ReplicaRoster<Log>
 
+  /// Each copy reaches further than the one before.
   init(copiesIn folders: UUID128...) {
-    let found = folders.map { FoundReplica(place: place, folder: $0, outcome: .success(())) }
+    let found = folders.enumerated().map { end, folder in
+      let log = Log(reach: LogReach(lastEpoch: .zero, endOffset: Offset(Int64(end))))
+      return FoundReplica(place: place, folder: folder, outcome: .success(log))
+    }
     roster = ReplicaRoster(broker: BrokerID(1), folders: [first, second], found: found)
     handle(.registered(BrokerEpoch(5)))
   }
@@ -46,12 +54,12 @@ private struct Host: DiskKnowledge {
   }
 
   @discardableResult
-  mutating func handle(_ event: ReplicaRoster<Void>.Event) -> [String] {
+  mutating func handle(_ event: ReplicaRoster<Log>.Event) -> [String] {
     let disks = self
     return roster.handle(event, disks).compactMap { perform($0) }
   }
 
-  private mutating func perform(_ effect: ReplicaRoster<Void>.Effect) -> String? {
+  private mutating func perform(_ effect: ReplicaRoster<Log>.Effect) -> String? {
     switch effect {
     case .resignAll: return "resign"
     case .open(_, let folder): return "open \(folder.low)"
@@ -78,7 +86,7 @@ struct ReplicaRosterTests {
   func life() throws {
     var host = Host()
     #expect(try host.assign(second) == ["open 2"])
-    #expect(host.handle(.opened(place, .success(()))) == ["serve 2"])
+    #expect(host.handle(.opened(place, .success(Log()))) == ["serve 2"])
     #expect(try host.assign(second) == [])
     #expect(try host.assign(second, epoch: 1) == ["update"])
     #expect(try host.assign(nil) == ["delete 2"])
@@ -108,10 +116,10 @@ struct ReplicaRosterTests {
     #expect(host.handle(.removed(place, folder: first)) == ["open 1"])
   }
 
-  @Test("with metadata from a backup, a copy counts wherever it is", arguments: [second, absent])
+  @Test("with metadata from a backup, the most complete copy counts wherever it is", arguments: [second, absent])
   func inDoubt(named: UUID128) throws {
-    var host = Host(copiesIn: first)
-    #expect(try host.assign(named, isInDoubt: true) == ["serve 1"])
+    var host = Host(copiesIn: second, first)
+    #expect(try host.assign(named, isInDoubt: true) == ["put aside 2", "serve 1"])
   }
 
   @Test("a copy in another folder is used only if others count on it", arguments: [true, false])
@@ -171,7 +179,7 @@ struct ReplicaRosterTests {
     var host = Host()
     try host.assign(first)
     #expect(try host.assign(nil) + host.assign(second, inSync: false) == [])
-    #expect(host.handle(.opened(place, .success(()))) == ["delete 1"])
+    #expect(host.handle(.opened(place, .success(Log()))) == ["delete 1"])
     #expect(host.handle(.removed(place, folder: first)) == ["open 2"])
   }
 }

@@ -112,11 +112,6 @@ public struct RegisterBroker: Hashable, Sendable {
     public var absentFolders: [UUID128] = []
   }
 
-  /// How far the replica's log still reaches; nil if it has lost nothing.
-  func damage(of place: TopicPartition, _ configuration: TopicConfiguration?) -> LogReach? {
-    damaged[place] ?? (configuration?.flush == .os ? unsynced[place] : nil)
-  }
-
   /// The folders that have not seen the last registration they took part in, and so must be older copies. `known` is the
   /// broker's latest one.
   func olderFolders(than known: BrokerRegistration?) -> [UUID128] {

@@ -1,8 +1,15 @@
+public import ClusterMetadata
 public import Model
 public import SegmentedLog
 
+/// A log that has been opened.
+public protocol ReplicaLog {
+  /// How far it reaches.
+  var reach: LogReach { get }
+}
+
 /// A replica found on disk when the broker started, whether it could be opened or not.
-public struct FoundReplica<Log> {
+public struct FoundReplica<Log: ReplicaLog> {
   /// The partition.
   public let place: TopicPartition
   /// The disk folder that holds it.
@@ -17,10 +24,22 @@ public struct FoundReplica<Log> {
     self.outcome = outcome
   }
 
+  var reach: LogReach? { try? outcome.get().reach }
+
+  /// How far the logs reach that could be opened, for replicas that may have lost their last records. Of several copies,
+  /// the most complete one counts.
+  public static func reaches(among found: some Sequence<FoundReplica>) -> [TopicPartition: LogReach] {
+    let reaches = found.compactMap { replica in
+      // Even an empty log may lead, if no other one has more.
+      replica.reach.map { (replica.place, LogReach(lastEpoch: $0.lastEpoch ?? .zero, endOffset: $0.endOffset)) }
+    }
+    return Dictionary(reaches, uniquingKeysWith: max)
+  }
+
   /// The damage to report with the registration. With a sound copy in another folder, only the metadata can tell which
   /// one counts.
   public static func damages(among found: [FoundReplica]) -> [(place: TopicPartition, damage: ReplicaDamage)] {
-    let sound = Set(found.lazy.filter { (try? $0.outcome.get()) != nil }.map(\.place))
+    let sound = Set(found.lazy.filter { $0.reach != nil }.map(\.place))
     return found.compactMap { replica in
       guard case .failure(let failure) = replica.outcome, failure.reason == .dataCorrupt, !sound.contains(replica.place)
       else { return nil }
@@ -33,7 +52,7 @@ public struct FoundReplica<Log> {
 extension FoundReplica: Sendable where Log: Sendable {}
 
 /// The replicas found at the start that the metadata has not placed yet.
-struct UnplacedReplicas<Log> {
+struct UnplacedReplicas<Log: ReplicaLog> {
   private var firsts: [TopicPartition: FoundReplica<Log>]
   /// Further copies of the same replicas in other folders.
   private var copies: [FoundReplica<Log>] = []

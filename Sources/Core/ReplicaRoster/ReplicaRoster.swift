@@ -2,14 +2,13 @@ internal import ClusterMetadata
 public import Model
 internal import SegmentedLog
 
-/// Decides which logs a broker opens, creates, replaces and deletes, so that its replicas match the metadata. `Log` is an
-/// opened log, which is only passed on.
+/// Decides which logs a broker opens, creates, replaces and deletes, so that its replicas match the metadata.
 ///
 /// An empty or outdated log must never stand in for one that others count on.
 ///
 /// Metadata is applied only if it contains the current registration of this process. Older metadata may name this
 /// broker as leader in an epoch that an earlier process has used.
-public struct ReplicaRoster<Log> {
+public struct ReplicaRoster<Log: ReplicaLog> {
   private let id: BrokerID
   private let folders: [UUID128]
   private var registration: BrokerEpoch?
@@ -91,7 +90,7 @@ public struct ReplicaRoster<Log> {
   private mutating func assign(_ place: TopicPartition, _ disks: any DiskKnowledge) {
     guard let assignment = assignment(of: place) else { return }
     guard let entry = entries[place] else { return add(assignment, disks) }
-    if entry.stage == .failed, !assignment.belongs(in: entry.folder) {
+    if entry.stage == .failed, !assignment.belongs(in: entry.folder), !assignment.state.isInDoubt {
       // The replica's folder is absent, and it begins anew in another one.
       effects.append(.forgetDamage(place))
       return add(assignment, disks)
@@ -113,8 +112,7 @@ public struct ReplicaRoster<Log> {
   private mutating func add(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) {
     let place = assignment.place
     let copies = unplaced.take(place)
-    let used =
-      copies.first { assignment.belongs(in: $0.folder) } ?? (mayBeMisplaced(assignment, disks) ? copies.first : nil)
+    let used = choose(among: copies, assignment, disks)
     // A copy in another folder was replaced while that folder was missing.
     for copy in copies where copy.folder != used?.folder { effects.append(.putAside(place, folder: copy.folder)) }
     guard let used else { return create(assignment, disks) }
@@ -144,11 +142,17 @@ public struct ReplicaRoster<Log> {
       && assignment.state.replicas.count > 1
   }
 
-  /// True if a copy in another folder is the one that holds the acknowledged records. Metadata from a backup may
-  /// name a disk that has since been replaced.
-  private func mayBeMisplaced(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) -> Bool {
-    guard let folder = assignment.folder, folders.contains(folder) || assignment.state.isInDoubt else { return false }
-    return assignment.state.members.contains(id) && !isMissing(assignment, from: folder, disks)
+  /// The copy that holds the acknowledged records, if any does.
+  private func choose(
+    among copies: [FoundReplica<Log>], _ assignment: ReplicaAssignment, _ disks: any DiskKnowledge
+  ) -> FoundReplica<Log>? {
+    // Metadata from a backup may name a disk that the replica has left since. A copy that cannot be read may have most.
+    if assignment.state.isInDoubt {
+      return copies.first { $0.reach == nil } ?? copies.max { $0.reach ?? .nothing < $1.reach ?? .nothing }
+    }
+    if let placed = copies.first(where: { assignment.belongs(in: $0.folder) }) { return placed }
+    guard let folder = assignment.folder, folders.contains(folder) else { return nil }
+    return assignment.state.members.contains(id) && !isMissing(assignment, from: folder, disks) ? copies.first : nil
   }
 
   private mutating func open(_ assignment: ReplicaAssignment, in folder: UUID128) {

@@ -6,11 +6,15 @@ import SegmentedLog
 /// The machines of a run and the processes on them.
 final class SimulatedCluster {
   let world: World
+  /// What topics begin with. With `os`, records survive only as long as one of their two replicas keeps its memory. So
+  /// only one broker ever loses power then, and none its disk.
+  let flush: TopicConfiguration.Flush
   private let coordinatorMachine = CoordinatorProcess.Machine()
   private(set) var machines: [BrokerProcess.Machine] = []
   private var groupMachines: [GroupCoordinatorProcess.Machine] = []
 
-  init(brokers: Int, groupCoordinators: Int, in world: World) {
+  init(brokers: Int, groupCoordinators: Int, flush: TopicConfiguration.Flush, in world: World) {
+    self.flush = flush
     self.world = world
     machines = (1...brokers).map { BrokerProcess.Machine(BrokerID(Int32($0))) }
     groupMachines = (0..<groupCoordinators).map { GroupCoordinatorProcess.Machine(GroupCoordinatorID(Int32($0 + 1))) }
@@ -98,11 +102,14 @@ final class SimulatedCluster {
     crash(machine, withPower: false, startAfter: world.milliseconds(20...500))
   }
 
+  /// True if the broker may lose what it has not synced.
+  func mayLosePower(_ machine: BrokerProcess.Machine) -> Bool { flush == .disk || machine === machines.first }
+
   /// True if a broker's replica may be destroyed without losing acknowledged records: every other member of the
   /// partition holds them all. A member that does not may be damaged without the coordinator's knowledge, and must not
   /// be the only one left. Where one replica in sync is enough, the coordinator may rely on this one alone at any time.
   func mayLose(_ place: TopicPartition, on broker: BrokerID) -> Bool {
-    guard coordinator?.pendingMinimumsCount == 0 else { return false }
+    guard flush == .disk, coordinator?.pendingMinimumsCount == 0 else { return false }
     guard let image = coordinator?.image, let state = image.partition(place), let topic = image.topic(place.topic),
       topic.configuration.insyncReplicasMin(replicationFactor: state.replicationFactor) > 1
     else { return false }

@@ -59,7 +59,9 @@ final class FaultInjector {
     case .slow: return slow(machine, &chance)
     case .full: return fill(machine, &chance)
     case .sync:
-      guard let disk = machine.sortedDisks.randomElement(using: &chance) else { return nil }
+      guard cluster.mayLosePower(machine), let disk = machine.sortedDisks.randomElement(using: &chance) else {
+        return nil
+      }
       disk.failingSync = Int.random(in: 0...3, using: &chance)
       return "a sync of \(name) will fail"
     case .flip: return flip(machine, &chance)
@@ -85,6 +87,7 @@ final class FaultInjector {
 
   private func crash(_ machine: BrokerProcess.Machine, withPower: Bool, _ chance: inout Seeded) -> String? {
     guard let process = cluster.broker(machine) else { return nil }
+    let withPower = withPower && cluster.mayLosePower(machine)
     let noticedAfter = chance.chance(0.7) ? chance.milliseconds(1...100) : nil
     let startAfter = chance.milliseconds(20...(chance.chance(0.3) ? 9000 : 1500))
     // In half of the power failures, the disk was lagging behind.
@@ -99,7 +102,7 @@ final class FaultInjector {
 
   private func crashAtSwap(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
     guard let process = cluster.broker(machine) else { return nil }
-    let withPower = chance.chance(0.6)
+    let withPower = chance.chance(0.6) && cluster.mayLosePower(machine)
     let (after, startAfter) = (chance.microseconds(0...3000), chance.milliseconds(20...1500))
     process.onSwap = { [unowned self, unowned process] in
       process.onSwap = nil
@@ -226,7 +229,8 @@ final class FaultInjector {
   }
 
   private func unmount(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
-    guard machine.folders.count(where: \.isMounted) > 1, let folder = machine.folders.randomElement(using: &chance),
+    guard cluster.flush == .disk, machine.folders.count(where: \.isMounted) > 1,
+      let folder = machine.folders.randomElement(using: &chance),
       folder.disks.keys.allSatisfy(cluster.isIntact)
     else { return nil }
     let words = kill(machine, &chance)
@@ -299,6 +303,7 @@ final class FaultInjector {
     guard let coordinator = cluster.coordinator,
       let topic = coordinator.image.topics(limit: .max).randomElement(using: &chance), !topic.name.isInternal
     else { return nil }
+    guard cluster.flush == .disk else { return toggleFlush(of: topic) }
     let minimum = chance.chance(0.5) && cluster.mayRelyOnOne(topic) ? 1 : 2
     let change = AlterTopics.Change(topic: .id(topic.id), set: ["min.insync.replicas": "\(minimum)"])
     coordinator.pendingMinimumsCount += 1
@@ -306,6 +311,13 @@ final class FaultInjector {
       coordinator?.pendingMinimumsCount -= 1
     }
     return "\(topic.name) needs \(minimum) replicas in sync"
+  }
+
+  private func toggleFlush(of topic: Topic) -> String {
+    let flush = topic.configuration.flush == .os ? "disk" : "os"
+    let change = AlterTopics.Change(topic: .id(topic.id), set: ["flush": flush])
+    cluster.coordinator?.request(.alterTopics(AlterTopics(changes: [change]))) { _ in }
+    return "\(topic.name) has flush=\(flush)"
   }
 
   private func endDrain(of machine: BrokerProcess.Machine) {

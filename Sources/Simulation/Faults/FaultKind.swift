@@ -46,7 +46,7 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case reassign
   /// A partition is moved away from a broker that is cut off, and back to it.
   case bounce
-  /// A topic's `min.insync.replicas` is raised or lowered.
+  /// A topic's `min.insync.replicas` is raised or lowered, or its `flush` is changed if it began with `os`.
   case minimum
   /// A broker is added.
   case add
@@ -84,7 +84,7 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .drain: "a broker is drained, and draining is cancelled later"
     case .reassign: "a partition is moved to other brokers, or its move is cancelled"
     case .bounce: "a partition is moved away from a broker that is cut off, and back to it"
-    case .minimum: "a topic's min.insync.replicas is changed"
+    case .minimum: "a topic's min.insync.replicas or flush is changed"
     case .add: "a broker is added"
     case .loss: "messages are lost throughout the run"
     case .duplicate: "messages are duplicated throughout the run"

@@ -14,6 +14,8 @@ final class BrokerProcess: MetadataFollower {
     var clockSkew: Int64 = 0
     /// The factor by which its disk is slower than usual.
     var slowness = 1
+    /// True from a registration until all logs are closed.
+    fileprivate(set) var isLeftOpen = false
     /// How many times its process has been started.
     fileprivate var starts: UInt64 = 0
 
@@ -94,6 +96,7 @@ final class BrokerProcess: MetadataFollower {
 
   private func end() {
     for replica in sortedReplicas { replica.storage.close() }
+    machine.isLeftOpen = directory.faults != FolderFaults()
     die()
     onStopped?()
   }
@@ -107,12 +110,14 @@ final class BrokerProcess: MetadataFollower {
       folders: directory.folders.map(\.id),
       version: "1")
     let request = RegisterBroker(
-      registration: registration, clusterID: nil, damaged: directory.damages.mapValues(\.found.end))
+      registration: registration, clusterID: nil, damaged: directory.damages.mapValues(\.found.end),
+      unsynced: directory.unsynced)
     ask(.registerBroker(request)) { [self] answer in
       guard case .success(.brokerRegistered(let reply))? = answer else {
         return world.after(.milliseconds(200), self) { [self] in register() }
       }
       epoch = reply.epoch
+      (machine.isLeftOpen, directory.unsynced) = (true, [:])
       directory.handle(.registered(reply.epoch))
       sendHeartbeat()
     }

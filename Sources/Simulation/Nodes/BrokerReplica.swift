@@ -156,7 +156,7 @@ final class BrokerReplica {
 
   private func reportDamage(_ refusal: Refusal) {
     let epoch = assignment.state.leaderEpoch
-    let reach = LogReach(lastEpoch: storage.log.epochs.latest, endOffset: storage.log.logEndOffset)
+    let reach = storage.reach
     let isCredible = reach.lastEpoch.map { $0 <= epoch } ?? false
     let damage = ReplicaDamage(
       refusal, end: isCredible ? reach : .nothing, leaderEpoch: epoch, registration: partition.own.epoch)

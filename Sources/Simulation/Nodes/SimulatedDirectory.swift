@@ -13,6 +13,8 @@ final class SimulatedDirectory: DiskKnowledge {
   private(set) var replicas: [TopicPartition: BrokerReplica] = [:]
   /// Replicas that hold less than they once did.
   private(set) var damages: [TopicPartition: ReplicaDamage] = [:]
+  /// The logs that the last process has left open. Reported until this one has registered.
+  var unsynced: [TopicPartition: LogReach]
   private var failedFolders: Set<UUID128> = []
   private unowned let broker: BrokerProcess
   private let world: World
@@ -31,6 +33,7 @@ final class SimulatedDirectory: DiskKnowledge {
       }
     }
     roster = Roster(broker: broker.id, folders: folders.map(\.id), found: found)
+    unsynced = broker.machine.isLeftOpen ? FoundReplica.reaches(among: found) : [:]
     for (place, damage) in FoundReplica.damages(among: found) { _ = note(damage, of: place) }
   }
 
@@ -168,4 +171,8 @@ final class SimulatedDirectory: DiskKnowledge {
       broker.onLogFailed?()
     }
   }
+}
+
+extension SimulatedLog: ReplicaLog {
+  var reach: LogReach { LogReach(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset) }
 }

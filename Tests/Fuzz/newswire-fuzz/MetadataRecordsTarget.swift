@@ -65,6 +65,7 @@ func metadataRecordSeeds() throws -> [[UInt8]] {
     .partitionCreated(place, state(0)),
     .partitionChanged(place, state(1)),
     .groupShardOwnerChanged(shard: PartitionIndex(0), owner),
+    .topicSynced(TopicID(high: 1, low: 2), since: MetadataOffset(70)),
     .recoveryBegun(epoch: LeaderEpoch(30_000_000)),
     .producerIDsAllocated(end: ProducerID(1000)),
     .requestRemembered(RememberedRequest(id: "CreateTopics/x", topics: [.init(name: "orders", id: id)])),

@@ -28,14 +28,15 @@ extension Draft {
       }
     }
     try checkOwnFolders(asked)
+    let previous = image.broker(asked.id)?.epoch ?? BrokerEpoch(0)
     let older = request.olderFolders(than: image.broker(asked.id)?.registration)
     var registration = asked.with(epoch: BrokerEpoch(image.endOffset.rawValue))
     registration.absentFolders = absentFolders(in: asked)
     emit(.brokerRegistered(registration))
     for (place, state) in image.partitions(on: asked.id) {
       let isOlder = state.folder(on: asked.id).map(older.contains) ?? !older.isEmpty
-      let damage = request.damage(of: place, image.topic(place.topic)?.configuration)
-      noteReturn(place, state, of: asked.id, isOlder ? .nothing : damage)
+      let unsynced = image.topic(place.topic)?.mayBeUnsynced(under: previous) == true ? request.unsynced[place] : nil
+      noteReturn(place, state, of: asked.id, damage: isOlder ? .nothing : request.damaged[place], unsynced: unsynced)
     }
     return .init(
       epoch: registration.epoch, cluster: cluster, olderFolders: older, absentFolders: missedFolders(of: asked.id))
@@ -54,13 +55,14 @@ extension Draft {
   }
 
   /// Updates a partition after its broker has registered again. The replica may have lost records: because the broker
-  /// reports damage, or because its folder is an older copy.
+  /// reports damage, because its folder is an older copy, or because they were never synced.
   private mutating func noteReturn(
-    _ place: TopicPartition, _ state: PartitionState, of broker: BrokerID, _ damage: LogReach?
+    _ place: TopicPartition, _ state: PartitionState, of broker: BrokerID, damage: LogReach?, unsynced: LogReach?
   ) {
     let circumstances = circumstances(place.topic, state)
     let next = state.after { next in
       if let damage { next.lose(broker, damage) }
+      if let unsynced { next.lose(broker, unsynced, isOnlyUnsynced: true) }
       next.settleAll(in: circumstances)
     }
     put(next, at: place)

@@ -34,10 +34,10 @@ extension PartitionState {
   }
 
   /// Records that the replica on `broker` has lost records and now reaches to `end`.
-  mutating func lose(_ broker: BrokerID, _ end: LogReach) {
-    guard members.contains(broker) else { return }
+  mutating func lose(_ broker: BrokerID, _ end: LogReach, isOnlyUnsynced: Bool = false) {
+    guard members.contains(broker), !(isOnlyUnsynced && mustLeave(broker)) else { return }
     damaged.removeAll { $0.broker == broker }
-    damaged.append(DamagedReplica(broker: broker, end: end))
+    damaged.append(DamagedReplica(broker: broker, end: end, isOnlyUnsynced: isOnlyUnsynced))
   }
 
   /// All in-sync and eligible replicas, in replica order.
@@ -51,6 +51,8 @@ extension PartitionState {
   /// - Replicas that leave the set while it is below its minimum remain eligible to lead.
   /// - Damaged replicas are left out as soon as another member can lead. If all members are damaged and available, the
   ///   one with the most complete log leads; if their logs are all empty, there is no leader.
+  /// - Those that are only unsynced remain eligible like any other, but damaged: the member that leads may be dead
+  ///   already, and return with less.
   /// - A leader stays as long as it can lead. Otherwise the first in-sync replica that can takes over.
   private mutating func settle(in circumstances: Circumstances) {
     let before = members
@@ -59,9 +61,8 @@ extension PartitionState {
     let fullest = canLead ? nil : fullestDamaged(circumstances)
     if let fullest { isr = [fullest] }
     if canLead || fullest != nil {
-      let lost = damaged.map(\.broker).filter { !isr.contains($0) }
-      damaged = []
-      eligibleLeaders = before.filter { !isr.contains($0) && !lost.contains($0) }
+      eligibleLeaders = before.filter { !isr.contains($0) && !mustLeave($0) }
+      damaged.removeAll { [isr] in isr.contains($0.broker) }
       if isr.count >= circumstances.insyncReplicasMin { eligibleLeaders = [] }
     } else {
       eligibleLeaders = before.filter { !isr.contains($0) }
@@ -71,6 +72,9 @@ extension PartitionState {
   }
 
   private func isDamaged(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker } }
+
+  /// True if the replica can only be mended once it is no member.
+  private func mustLeave(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker && !$0.isOnlyUnsynced } }
 
   /// The damaged member with the most complete log, if all members are damaged and available.
   private func fullestDamaged(_ circumstances: Circumstances) -> BrokerID? {
@@ -109,6 +113,7 @@ extension PartitionState {
       state.isr = newISR
       state.eligibleLeaders =
         newISR.count >= circumstances.insyncReplicasMin ? [] : before.filter { !newISR.contains($0) }
+      state.damaged = damaged.filter { state.eligibleLeaders.contains($0.broker) }
       if state.finishMove(in: circumstances) { return state.settle(in: circumstances.afterMove) }
       // A leader with a full disk, or one being drained, may only have led because no other one could.
       if leader.map(circumstances.isWilling) == false, newISR.contains(where: circumstances.isWilling) {

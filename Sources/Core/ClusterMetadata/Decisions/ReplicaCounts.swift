@@ -31,8 +31,8 @@ struct ReplicaCounts: Sendable {
     case .featureLevelSet, .clusterCreated, .coordinatorActivated, .brokerRegistered, .brokerAvailabilityChanged,
       .brokerDrainChanged, .brokerFoldersChanged, .brokerRemoved, .groupCoordinatorRegistered,
       .groupCoordinatorLivenessChanged,
-      .groupShardOwnerChanged, .topicCreated, .topicConfigurationChanged, .producerIDsAllocated, .recoveryBegun,
-      .requestRemembered:
+      .groupShardOwnerChanged, .topicCreated, .topicConfigurationChanged, .topicSynced, .producerIDsAllocated,
+      .recoveryBegun, .requestRemembered:
       break
     }
   }

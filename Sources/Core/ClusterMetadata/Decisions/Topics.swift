@@ -142,6 +142,9 @@ extension Draft {
     for (place, state) in moved ?? [] { settle(place, state) }
     if overrides != topic.overrides {
       emit(.topicConfigurationChanged(topic.id, overrides: overrides))
+      if topic.configuration.flush == .os, image.topic(topic.id)?.configuration.flush != .os {
+        emit(.topicSynced(topic.id, since: image.endOffset))
+      }
       changeMinimum(of: topic.id, from: topic.configuration)
     }
     emitPartitions(added, of: topic.id, from: topic.partitions.count)

@@ -30,6 +30,7 @@ extension MetadataImage {
     case .topicConfigurationChanged(let id, let overrides):
       topicsByID[id]?.overrides = overrides
       topicsByID[id]?.configuration = Self.configuration(overrides)
+    case .topicSynced(let id, let offset): topicsByID[id]?.syncedSince = offset
     case .partitionCreated(let place, let state): createPartition(place, state)
     case .partitionChanged(let place, let state):
       guard partition(place) != nil else { return }

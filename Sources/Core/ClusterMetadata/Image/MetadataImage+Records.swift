@@ -44,7 +44,9 @@ extension MetadataImage {
   }
 
   private static func records(_ topic: Topic) -> [MetadataRecord] {
-    [.topicCreated(topic.id, topic.name, overrides: topic.overrides)]
+    var records: [MetadataRecord] = [.topicCreated(topic.id, topic.name, overrides: topic.overrides)]
+    if topic.syncedSince != .zero { records.append(.topicSynced(topic.id, since: topic.syncedSince)) }
+    return records
       + topic.partitions.enumerated().map { index, state in
         .partitionCreated(TopicPartition(topic: topic.id, partition: PartitionIndex(Int32(index))), state)
       }

@@ -33,6 +33,8 @@ public enum MetadataRecord: Hashable, Sendable {
   case topicDeleted(TopicID)
   /// A topic's own settings were replaced.
   case topicConfigurationChanged(TopicID, overrides: [String: String])
+  /// A topic gave up `flush=os` at this offset.
+  case topicSynced(TopicID, since: MetadataOffset)
   /// A partition was added to a topic. Its index is the previous number of partitions.
   case partitionCreated(TopicPartition, PartitionState)
   /// A partition's state changed.

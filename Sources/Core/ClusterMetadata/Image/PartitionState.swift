@@ -14,17 +14,20 @@ public struct ReplicaPlace: Hashable, Sendable {
   }
 }
 
-/// A replica that has lost durable records, and how far its log still reaches.
+/// A replica that may have lost acknowledged records, and how far its log still reaches.
 public struct DamagedReplica: Hashable, Sendable {
   /// The broker that holds it.
   public let broker: BrokerID
   /// How far its log reaches.
   public let end: LogReach
+  /// True if its log is sound, and only lacks what it had not synced, if anything.
+  public let isOnlyUnsynced: Bool
 
   /// Creates a description of a damaged replica.
-  public init(broker: BrokerID, end: LogReach) {
+  public init(broker: BrokerID, end: LogReach, isOnlyUnsynced: Bool = false) {
     self.broker = broker
     self.end = end
+    self.isOnlyUnsynced = isOnlyUnsynced
   }
 }
 
@@ -63,8 +66,8 @@ public struct PartitionState: Hashable, Sendable {
   public internal(set) var isr: [BrokerID]
   /// Replicas that left the in-sync set while it was below its minimum, and still hold everything acknowledged.
   public internal(set) var eligibleLeaders: [BrokerID]
-  /// Members of `isr` and `eligibleLeaders` that have lost records while no other member could lead. They can lead only
-  /// once all members are damaged and available; then the one with the most complete log does.
+  /// Members of `isr` and `eligibleLeaders` that may have lost records. They can lead only once all members are damaged
+  /// and available; then the one with the most complete log does.
   public internal(set) var damaged: [DamagedReplica]
   /// The brokers that will hold the partition after the current move, the preferred leader first; empty if there is
   /// none.
@@ -137,6 +140,13 @@ public struct Topic: Hashable, Sendable {
   public internal(set) var configuration: TopicConfiguration
   /// Its partitions, ordered by index.
   public internal(set) var partitions: [PartitionState]
+  /// Where in the metadata log it last gave up `flush=os`; zero if it never has.
+  var syncedSince = MetadataOffset.zero
+
+  /// True if a broker registered under `epoch` may have acknowledged records without syncing them.
+  func mayBeUnsynced(under epoch: BrokerEpoch) -> Bool {
+    configuration.flush == .os || epoch.rawValue < syncedSince.rawValue
+  }
 
   /// The state of the partition with this index; nil if there is none.
   public subscript(index: PartitionIndex) -> PartitionState? {

@@ -77,21 +77,25 @@ struct JournalGroup {
 
   // MARK: Reading
 
-  /// The epoch that the group at the start of `bytes` names, even if it is corrupt. Nil if no group begins there.
+  /// The epoch that the group at the start of `bytes` names, even if it is corrupt. Nil if there are too few bytes.
   static func claimedEpoch(_ bytes: UnsafeRawBufferPointer) -> UInt64? {
-    guard bytes.count >= headBytes, bytes.bigEndian(UInt32.self, at: 0) == kind else { return nil }
-    return bytes.bigEndian(UInt64.self, at: 16)
+    bytes.count >= headBytes ? bytes.bigEndian(UInt64.self, at: 16) : nil
+  }
+
+  /// True if `bytes` begin like a group.
+  static func hasHead(_ bytes: UnsafeRawBufferPointer) -> Bool {
+    bytes.count >= headBytes && bytes.bigEndian(UInt32.self, at: 0) == kind
   }
 
   /// Decodes the group at the start of `bytes`. Nil if there is none or it is incomplete.
   init?(_ bytes: UnsafeRawBufferPointer) {
-    guard let epoch = Self.claimedEpoch(bytes) else { return nil }
+    guard Self.hasHead(bytes) else { return nil }
     let length = Int(bytes.bigEndian(UInt32.self, at: 12))
     guard length >= Self.headBytes, length <= bytes.count,
       bytes.bigEndian(UInt32.self, at: 4) == CRC32C.checksum(of: bytes.part(8..<length)),
       bytes.bigEndian(UInt16.self, at: 8) == Self.version
     else { return nil }
-    self.epoch = epoch
+    epoch = bytes.bigEndian(UInt64.self, at: 16)
     size = Self.wholeBlocks(length)
     let count = Int(bytes.bigEndian(UInt32.self, at: 24))
     guard count <= (length - Self.headBytes) / Self.pieceBytes else { return nil }

@@ -39,15 +39,16 @@ enum JournalReplay {
   }
 
   private static func replay(_ bytes: UnsafeRawBufferPointer, in folder: String) throws(LogFailure) {
-    let epoch = JournalGroup.claimedEpoch(bytes)
+    guard let epoch = JournalGroup.claimedEpoch(bytes) else { return }
+    let isHeadLost = !JournalGroup.hasHead(bytes)
     var position = 0
     var intactEnd = 0
     var hasRotted = false
     while position < bytes.count {
       let rest = bytes.part(position..<bytes.count)
       let group = JournalGroup(rest)
-      // Only the last group can be unfinished.
-      if let group, position > intactEnd, mayBeCurrent(group, claimed: epoch) { hasRotted = true }
+      // Only the last group can be unfinished. Epochs are random, so one that is nearly the same has rotted itself.
+      if let group, position > intactEnd, isHeadLost || (group.epoch ^ epoch).nonzeroBitCount <= 8 { hasRotted = true }
       guard let group, group.epoch == epoch else {
         position += JournalGroup.blockBytes
         continue
@@ -59,12 +60,6 @@ enum JournalReplay {
       intactEnd = position
     }
     if hasRotted { close(try SystemCalls.open("\(folder)/\(lossName)", flags: O_CREAT)) }
-  }
-
-  /// False if the group is left over from an epoch before the one that the file's head claims. Epochs are random, so a
-  /// claim that is nearly the same has rotted.
-  private static func mayBeCurrent(_ group: JournalGroup, claimed: UInt64?) -> Bool {
-    claimed.map { (group.epoch ^ $0).nonzeroBitCount <= 8 } ?? true
   }
 
   private static func write(

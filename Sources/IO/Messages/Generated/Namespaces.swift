@@ -128,6 +128,7 @@ public enum NewswireInternalV1 {
     NewswireInternalV1.DamagedReplica.self,
     NewswireInternalV1.BrokerFoldersRecord.self,
     NewswireInternalV1.ProducerIdsAllocatedRecord.self,
+    NewswireInternalV1.TopicSyncedRecord.self,
     NewswireInternalV1.RecoveryBegunRecord.self,
     NewswireInternalV1.RememberedTopic.self,
     NewswireInternalV1.RequestRememberedRecord.self,

@@ -51,6 +51,8 @@ extension NewswireInternalV1 {
     public static let brokerFolders = Self(rawValue: 18)
     /// RecoveryBegunRecord.
     public static let recoveryBegun = Self(rawValue: 19)
+    /// TopicSyncedRecord.
+    public static let topicSynced = Self(rawValue: 20)
   }
 
   /// Whether a broker can lead partitions.
@@ -493,6 +495,8 @@ extension NewswireInternalV1 {
     public var lastEpoch: Int32 = 0
     /// The end of the remaining log, exclusive.
     public var endOffset: Int64 = 0
+    /// True if the log is sound, and only lacks what it had not synced, if anything.
+    public var onlyUnsynced: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -501,11 +505,13 @@ extension NewswireInternalV1 {
     public init(
       brokerID: Int32 = 0,
       lastEpoch: Int32 = 0,
-      endOffset: Int64 = 0
+      endOffset: Int64 = 0,
+      onlyUnsynced: Bool = false
     ) {
       self.brokerID = brokerID
       self.lastEpoch = lastEpoch
       self.endOffset = endOffset
+      self.onlyUnsynced = onlyUnsynced
     }
   }
 
@@ -546,6 +552,26 @@ extension NewswireInternalV1 {
       nextProducerID: Int64 = 0
     ) {
       self.nextProducerID = nextProducerID
+    }
+  }
+
+  /// A topic gave up flush=os. Brokers that registered before may still hold acknowledged records unsynced.
+  public struct TopicSyncedRecord: Message {
+    /// The topic's id, 16 bytes.
+    public var topicID: [UInt8] = []
+    /// Where in the metadata log that happened.
+    public var sinceOffset: Int64 = 0
+
+    /// The message with every field at its default.
+    public init() {}
+
+    /// The message with these fields; what is left out has its default.
+    public init(
+      topicID: [UInt8] = [],
+      sinceOffset: Int64 = 0
+    ) {
+      self.topicID = topicID
+      self.sinceOffset = sinceOffset
     }
   }
 
@@ -1041,6 +1067,7 @@ extension NewswireInternalV1.DamagedReplica: WireMessage {
     self.brokerID = wire.pointee.broker_id
     self.lastEpoch = wire.pointee.last_epoch
     self.endOffset = wire.pointee.end_offset
+    self.onlyUnsynced = wire.pointee.only_unsynced != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__DamagedReplica>, in arena: Arena) {
@@ -1048,6 +1075,7 @@ extension NewswireInternalV1.DamagedReplica: WireMessage {
     wire.pointee.broker_id = self.brokerID
     wire.pointee.last_epoch = self.lastEpoch
     wire.pointee.end_offset = self.endOffset
+    wire.pointee.only_unsynced = self.onlyUnsynced ? 1 : 0
   }
 }
 
@@ -1094,6 +1122,29 @@ extension NewswireInternalV1.ProducerIdsAllocatedRecord: WireMessage {
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ProducerIdsAllocatedRecord>, in arena: Arena) {
     newswire__internal__v1__producer_ids_allocated_record__init(wire)
     wire.pointee.next_producer_id = self.nextProducerID
+  }
+}
+
+extension NewswireInternalV1.TopicSyncedRecord: WireMessage {
+  /// The message's full name.
+  public static let messageName = "newswire.internal.v1.TopicSyncedRecord"
+  package typealias Wire = Newswire__Internal__V1__TopicSyncedRecord
+  package static let schema = MessageSchema(of: Newswire__Internal__V1__TopicSyncedRecord.self, newswire__internal__v1__topic_synced_record__init)
+
+  /// Reads the message from its bytes; throws if they are not exactly one.
+  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  /// The message as bytes.
+  public func encoded() -> EncodedMessage { WireCodec.encode(self) }
+
+  package init(wire: UnsafePointer<Newswire__Internal__V1__TopicSyncedRecord>) {
+    self.topicID = CValue.bytes(wire.pointee.topic_id)
+    self.sinceOffset = wire.pointee.since_offset
+  }
+
+  package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__TopicSyncedRecord>, in arena: Arena) {
+    newswire__internal__v1__topic_synced_record__init(wire)
+    wire.pointee.topic_id = arena.bytes(self.topicID)
+    wire.pointee.since_offset = self.sinceOffset
   }
 }
 

@@ -1,9 +1,10 @@
+public import ClusterMetadata
 internal import Compression
-internal import DiskIO
+public import DiskIO
 internal import Glibc
 internal import Model
 internal import Observability
-internal import ReplicaRoster
+public import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
 
@@ -114,6 +115,11 @@ struct BrokerFolders: Sendable {
         "log cannot be opened", ["partition": "\(place)", "folder": "\(folder.path)", "cause": "\(failure)"])
     }
   }
+}
+
+extension OpenedLog: ReplicaLog {
+  /// How far the log reaches.
+  public var reach: LogReach { LogReach(lastEpoch: lastEpoch, endOffset: logEndOffset) }
 }
 
 extension LogFailure {

@@ -36,13 +36,8 @@ final class DiskHealth: Sendable {
   /// Notes what was found when the replicas were opened.
   func take(_ found: [FoundReplica<OpenedLog>], in folders: [LogFolder]) {
     func ends(in folders: [LogFolder]) -> [NewswireInternalV1.DamagedLog] {
-      found.compactMap { replica in
-        guard case .success(let log) = replica.outcome, folders.contains(where: { $0.id == replica.folder }) else {
-          return nil
-        }
-        // Even an empty log may lead, if no other one has more.
-        return Self.wire(replica.place, log.lastEpoch ?? .zero, log.logEndOffset, .zero)
-      }
+      let reaches = FoundReplica.reaches(among: found.lazy.filter { copy in folders.contains { $0.id == copy.folder } })
+      return reaches.map { Self.wire($0, $1, .zero) }
     }
     let rotten = folders.filter(\.hasLostWrites)
     for folder in rotten {
@@ -158,7 +153,7 @@ final class DiskHealth: Sendable {
   var damagedLogs: [NewswireInternalV1.DamagedLog] {
     let (damaged, shortened) = state.withLock { ($0.damaged, $0.shortened) }
     let logs = damaged.sorted { $0.key < $1.key }.map { place, damage in
-      Self.wire(place, damage.found.end.lastEpoch, damage.found.end.endOffset, damage.found.leaderEpoch)
+      Self.wire(place, damage.found.end, damage.found.leaderEpoch)
     }
     return Array((logs + shortened).prefix(Self.toldMax))
   }
@@ -170,11 +165,11 @@ final class DiskHealth: Sendable {
   func registered() { state.withLock { ($0.unsynced, $0.shortened) = ([], []) } }
 
   private static func wire(
-    _ place: TopicPartition, _ lastEpoch: LeaderEpoch?, _ end: Offset, _ leaderEpoch: LeaderEpoch
+    _ place: TopicPartition, _ end: LogReach, _ leaderEpoch: LeaderEpoch
   ) -> NewswireInternalV1.DamagedLog {
     NewswireInternalV1.DamagedLog(
-      topicID: place.topic.bytes, partition: place.partition.rawValue, lastEpoch: lastEpoch?.rawValue ?? -1,
-      endOffset: end.rawValue, leaderEpoch: leaderEpoch.rawValue)
+      topicID: place.topic.bytes, partition: place.partition.rawValue, lastEpoch: end.lastEpoch?.rawValue ?? -1,
+      endOffset: end.endOffset.rawValue, leaderEpoch: leaderEpoch.rawValue)
   }
 
   private func tellChanged() { changed.withLock { $0 }?() }

@@ -49,6 +49,8 @@ public enum MetadataCodec {
         .topicCreated,
         Wire.TopicCreatedRecord(topicID: id.bytes, name: name.description, overrides: wire(overrides))
       )
+    case .topicSynced(let id, let offset):
+      (.topicSynced, Wire.TopicSyncedRecord(topicID: id.bytes, sinceOffset: offset.rawValue))
     case .topicDeleted(let id): (.topicDeleted, Wire.TopicDeletedRecord(topicID: id.bytes))
     case .topicConfigurationChanged(let id, let overrides):
       (.topicConfiguration, Wire.TopicConfigurationRecord(topicID: id.bytes, overrides: wire(overrides)))
@@ -110,7 +112,7 @@ public enum MetadataCodec {
       damagedReplicas: state.damaged.map {
         Wire.DamagedReplica(
           brokerID: $0.broker.rawValue, lastEpoch: $0.end.lastEpoch?.rawValue ?? -1,
-          endOffset: $0.end.endOffset.rawValue)
+          endOffset: $0.end.endOffset.rawValue, onlyUnsynced: $0.isOnlyUnsynced)
       }, inDoubt: state.isInDoubt)
   }
 

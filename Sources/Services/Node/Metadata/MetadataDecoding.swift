@@ -81,6 +81,9 @@ extension MetadataCodec {
       let message = try Wire.TopicCreatedRecord(decoding: body)
       return .topicCreated(
         try uuid(message.topicID), try TopicName(message.name), overrides: overrides(message.overrides))
+    case .topicSynced:
+      let message = try Wire.TopicSyncedRecord(decoding: body)
+      return .topicSynced(try uuid(message.topicID), since: MetadataOffset(message.sinceOffset))
     case .topicDeleted: return .topicDeleted(try uuid(Wire.TopicDeletedRecord(decoding: body).topicID))
     case .topicConfiguration:
       let message = try Wire.TopicConfigurationRecord(decoding: body)
@@ -154,7 +157,8 @@ extension MetadataCodec {
       eligibleLeaders: message.eligibleLeaders.map { BrokerID($0) },
       damaged: message.damagedReplicas.map {
         DamagedReplica(
-          broker: BrokerID($0.brokerID), end: position(lastEpoch: $0.lastEpoch, endOffset: $0.endOffset))
+          broker: BrokerID($0.brokerID), end: position(lastEpoch: $0.lastEpoch, endOffset: $0.endOffset),
+          isOnlyUnsynced: $0.onlyUnsynced)
       },
       target: message.targetReplicas.map { BrokerID($0) }, adding: message.addingReplicas.map { BrokerID($0) },
       leader: message.leaderID.map { BrokerID($0) },

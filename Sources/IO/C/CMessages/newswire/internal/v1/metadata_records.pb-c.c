@@ -862,6 +862,51 @@ void   newswire__internal__v1__producer_ids_allocated_record__free_unpacked
   assert(message->base.descriptor == &newswire__internal__v1__producer_ids_allocated_record__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   newswire__internal__v1__topic_synced_record__init
+                     (Newswire__Internal__V1__TopicSyncedRecord         *message)
+{
+  static const Newswire__Internal__V1__TopicSyncedRecord init_value = NEWSWIRE__INTERNAL__V1__TOPIC_SYNCED_RECORD__INIT;
+  *message = init_value;
+}
+size_t newswire__internal__v1__topic_synced_record__get_packed_size
+                     (const Newswire__Internal__V1__TopicSyncedRecord *message)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__topic_synced_record__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t newswire__internal__v1__topic_synced_record__pack
+                     (const Newswire__Internal__V1__TopicSyncedRecord *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__topic_synced_record__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t newswire__internal__v1__topic_synced_record__pack_to_buffer
+                     (const Newswire__Internal__V1__TopicSyncedRecord *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__topic_synced_record__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Newswire__Internal__V1__TopicSyncedRecord *
+       newswire__internal__v1__topic_synced_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Newswire__Internal__V1__TopicSyncedRecord *)
+     protobuf_c_message_unpack (&newswire__internal__v1__topic_synced_record__descriptor,
+                                allocator, len, data);
+}
+void   newswire__internal__v1__topic_synced_record__free_unpacked
+                     (Newswire__Internal__V1__TopicSyncedRecord *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &newswire__internal__v1__topic_synced_record__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   newswire__internal__v1__recovery_begun_record__init
                      (Newswire__Internal__V1__RecoveryBegunRecord         *message)
 {
@@ -2112,7 +2157,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__partition_record__descr
   (ProtobufCMessageInit) newswire__internal__v1__partition_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__damaged_replica__field_descriptors[3] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__damaged_replica__field_descriptors[4] =
 {
   {
     "broker_id",
@@ -2150,16 +2195,29 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__damaged_replica__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "only_unsynced",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__DamagedReplica, only_unsynced),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__internal__v1__damaged_replica__field_indices_by_name[] = {
   0,   /* field[0] = broker_id */
   2,   /* field[2] = end_offset */
   1,   /* field[1] = last_epoch */
+  3,   /* field[3] = only_unsynced */
 };
 static const ProtobufCIntRange newswire__internal__v1__damaged_replica__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__damaged_replica__descriptor =
 {
@@ -2169,7 +2227,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__damaged_replica__descri
   "Newswire__Internal__V1__DamagedReplica",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__DamagedReplica),
-  3,
+  4,
   newswire__internal__v1__damaged_replica__field_descriptors,
   newswire__internal__v1__damaged_replica__field_indices_by_name,
   1,  newswire__internal__v1__damaged_replica__number_ranges,
@@ -2276,6 +2334,57 @@ const ProtobufCMessageDescriptor newswire__internal__v1__producer_ids_allocated_
   newswire__internal__v1__producer_ids_allocated_record__field_indices_by_name,
   1,  newswire__internal__v1__producer_ids_allocated_record__number_ranges,
   (ProtobufCMessageInit) newswire__internal__v1__producer_ids_allocated_record__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor newswire__internal__v1__topic_synced_record__field_descriptors[2] =
+{
+  {
+    "topic_id",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BYTES,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__TopicSyncedRecord, topic_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "since_offset",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__TopicSyncedRecord, since_offset),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned newswire__internal__v1__topic_synced_record__field_indices_by_name[] = {
+  1,   /* field[1] = since_offset */
+  0,   /* field[0] = topic_id */
+};
+static const ProtobufCIntRange newswire__internal__v1__topic_synced_record__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor newswire__internal__v1__topic_synced_record__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "newswire.internal.v1.TopicSyncedRecord",
+  "TopicSyncedRecord",
+  "Newswire__Internal__V1__TopicSyncedRecord",
+  "newswire.internal.v1",
+  sizeof(Newswire__Internal__V1__TopicSyncedRecord),
+  2,
+  newswire__internal__v1__topic_synced_record__field_descriptors,
+  newswire__internal__v1__topic_synced_record__field_indices_by_name,
+  1,  newswire__internal__v1__topic_synced_record__number_ranges,
+  (ProtobufCMessageInit) newswire__internal__v1__topic_synced_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor newswire__internal__v1__recovery_begun_record__field_descriptors[1] =
@@ -2418,7 +2527,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__request_remembered_reco
   (ProtobufCMessageInit) newswire__internal__v1__request_remembered_record__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCEnumValue newswire__internal__v1__metadata_record_type__enum_values_by_number[20] =
+static const ProtobufCEnumValue newswire__internal__v1__metadata_record_type__enum_values_by_number[21] =
 {
   { "METADATA_RECORD_TYPE_UNSPECIFIED", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_UNSPECIFIED", 0 },
   { "METADATA_RECORD_TYPE_FEATURE_LEVEL", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_FEATURE_LEVEL", 1 },
@@ -2440,11 +2549,12 @@ static const ProtobufCEnumValue newswire__internal__v1__metadata_record_type__en
   { "METADATA_RECORD_TYPE_REQUEST_REMEMBERED", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_REQUEST_REMEMBERED", 17 },
   { "METADATA_RECORD_TYPE_BROKER_FOLDERS", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_BROKER_FOLDERS", 18 },
   { "METADATA_RECORD_TYPE_RECOVERY_BEGUN", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_RECOVERY_BEGUN", 19 },
+  { "METADATA_RECORD_TYPE_TOPIC_SYNCED", "NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_TOPIC_SYNCED", 20 },
 };
 static const ProtobufCIntRange newswire__internal__v1__metadata_record_type__value_ranges[] = {
-{0, 0},{0, 20}
+{0, 0},{0, 21}
 };
-static const ProtobufCEnumValueIndex newswire__internal__v1__metadata_record_type__enum_values_by_name[20] =
+static const ProtobufCEnumValueIndex newswire__internal__v1__metadata_record_type__enum_values_by_name[21] =
 {
   { "METADATA_RECORD_TYPE_BROKER_AVAILABILITY", 5 },
   { "METADATA_RECORD_TYPE_BROKER_DRAIN", 6 },
@@ -2465,6 +2575,7 @@ static const ProtobufCEnumValueIndex newswire__internal__v1__metadata_record_typ
   { "METADATA_RECORD_TYPE_TOPIC_CONFIGURATION", 13 },
   { "METADATA_RECORD_TYPE_TOPIC_CREATED", 11 },
   { "METADATA_RECORD_TYPE_TOPIC_DELETED", 12 },
+  { "METADATA_RECORD_TYPE_TOPIC_SYNCED", 20 },
   { "METADATA_RECORD_TYPE_UNSPECIFIED", 0 },
 };
 const ProtobufCEnumDescriptor newswire__internal__v1__metadata_record_type__descriptor =
@@ -2474,9 +2585,9 @@ const ProtobufCEnumDescriptor newswire__internal__v1__metadata_record_type__desc
   "MetadataRecordType",
   "Newswire__Internal__V1__MetadataRecordType",
   "newswire.internal.v1",
-  20,
+  21,
   newswire__internal__v1__metadata_record_type__enum_values_by_number,
-  20,
+  21,
   newswire__internal__v1__metadata_record_type__enum_values_by_name,
   1,
   newswire__internal__v1__metadata_record_type__value_ranges,

@@ -35,6 +35,7 @@ typedef struct Newswire__Internal__V1__PartitionRecord Newswire__Internal__V1__P
 typedef struct Newswire__Internal__V1__DamagedReplica Newswire__Internal__V1__DamagedReplica;
 typedef struct Newswire__Internal__V1__BrokerFoldersRecord Newswire__Internal__V1__BrokerFoldersRecord;
 typedef struct Newswire__Internal__V1__ProducerIdsAllocatedRecord Newswire__Internal__V1__ProducerIdsAllocatedRecord;
+typedef struct Newswire__Internal__V1__TopicSyncedRecord Newswire__Internal__V1__TopicSyncedRecord;
 typedef struct Newswire__Internal__V1__RecoveryBegunRecord Newswire__Internal__V1__RecoveryBegunRecord;
 typedef struct Newswire__Internal__V1__RememberedTopic Newswire__Internal__V1__RememberedTopic;
 typedef struct Newswire__Internal__V1__RequestRememberedRecord Newswire__Internal__V1__RequestRememberedRecord;
@@ -62,7 +63,8 @@ typedef enum _Newswire__Internal__V1__MetadataRecordType {
   NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_PRODUCER_IDS_ALLOCATED = 16,
   NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_REQUEST_REMEMBERED = 17,
   NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_BROKER_FOLDERS = 18,
-  NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_RECOVERY_BEGUN = 19
+  NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_RECOVERY_BEGUN = 19,
+  NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE__METADATA_RECORD_TYPE_TOPIC_SYNCED = 20
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__METADATA_RECORD_TYPE)
 } Newswire__Internal__V1__MetadataRecordType;
 typedef enum _Newswire__Internal__V1__BrokerAvailabilityState {
@@ -310,10 +312,11 @@ struct  Newswire__Internal__V1__DamagedReplica
   int32_t broker_id;
   int32_t last_epoch;
   int64_t end_offset;
+  protobuf_c_boolean only_unsynced;
 };
 #define NEWSWIRE__INTERNAL__V1__DAMAGED_REPLICA__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__damaged_replica__descriptor) \
-    , 0, 0, 0 }
+    , 0, 0, 0, 0 }
 
 
 struct  Newswire__Internal__V1__BrokerFoldersRecord
@@ -338,6 +341,17 @@ struct  Newswire__Internal__V1__ProducerIdsAllocatedRecord
 #define NEWSWIRE__INTERNAL__V1__PRODUCER_IDS_ALLOCATED_RECORD__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__producer_ids_allocated_record__descriptor) \
     , 0 }
+
+
+struct  Newswire__Internal__V1__TopicSyncedRecord
+{
+  ProtobufCMessage base;
+  ProtobufCBinaryData topic_id;
+  int64_t since_offset;
+};
+#define NEWSWIRE__INTERNAL__V1__TOPIC_SYNCED_RECORD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__topic_synced_record__descriptor) \
+    , {0,NULL}, 0 }
 
 
 struct  Newswire__Internal__V1__RecoveryBegunRecord
@@ -734,6 +748,25 @@ Newswire__Internal__V1__ProducerIdsAllocatedRecord *
 void   newswire__internal__v1__producer_ids_allocated_record__free_unpacked
                      (Newswire__Internal__V1__ProducerIdsAllocatedRecord *message,
                       ProtobufCAllocator *allocator);
+/* Newswire__Internal__V1__TopicSyncedRecord methods */
+void   newswire__internal__v1__topic_synced_record__init
+                     (Newswire__Internal__V1__TopicSyncedRecord         *message);
+size_t newswire__internal__v1__topic_synced_record__get_packed_size
+                     (const Newswire__Internal__V1__TopicSyncedRecord   *message);
+size_t newswire__internal__v1__topic_synced_record__pack
+                     (const Newswire__Internal__V1__TopicSyncedRecord   *message,
+                      uint8_t             *out);
+size_t newswire__internal__v1__topic_synced_record__pack_to_buffer
+                     (const Newswire__Internal__V1__TopicSyncedRecord   *message,
+                      ProtobufCBuffer     *buffer);
+Newswire__Internal__V1__TopicSyncedRecord *
+       newswire__internal__v1__topic_synced_record__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   newswire__internal__v1__topic_synced_record__free_unpacked
+                     (Newswire__Internal__V1__TopicSyncedRecord *message,
+                      ProtobufCAllocator *allocator);
 /* Newswire__Internal__V1__RecoveryBegunRecord methods */
 void   newswire__internal__v1__recovery_begun_record__init
                      (Newswire__Internal__V1__RecoveryBegunRecord         *message);
@@ -850,6 +883,9 @@ typedef void (*Newswire__Internal__V1__BrokerFoldersRecord_Closure)
 typedef void (*Newswire__Internal__V1__ProducerIdsAllocatedRecord_Closure)
                  (const Newswire__Internal__V1__ProducerIdsAllocatedRecord *message,
                   void *closure_data);
+typedef void (*Newswire__Internal__V1__TopicSyncedRecord_Closure)
+                 (const Newswire__Internal__V1__TopicSyncedRecord *message,
+                  void *closure_data);
 typedef void (*Newswire__Internal__V1__RecoveryBegunRecord_Closure)
                  (const Newswire__Internal__V1__RecoveryBegunRecord *message,
                   void *closure_data);
@@ -886,6 +922,7 @@ extern const ProtobufCMessageDescriptor newswire__internal__v1__partition_record
 extern const ProtobufCMessageDescriptor newswire__internal__v1__damaged_replica__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__broker_folders_record__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__producer_ids_allocated_record__descriptor;
+extern const ProtobufCMessageDescriptor newswire__internal__v1__topic_synced_record__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__recovery_begun_record__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__remembered_topic__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__request_remembered_record__descriptor;
