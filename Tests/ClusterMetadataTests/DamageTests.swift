@@ -118,6 +118,8 @@ struct DamageTests {
     try cluster.pass(.seconds(5))
     let topic = try cluster.place("orders", 0).topic
     try cluster.ask(.alterTopics(AlterTopics(changes: [.init(topic: .id(topic), set: ["flush": flushMeanwhile])])))
+    // A process that could not open the logs says nothing about them.
+    _ = try cluster.register(Cluster.registration(broker: 2, incarnation: 3))
     // Broker 1 may still have everything.
     try restart(2, .nothing)
     #expect(try state(cluster).leader == nil)

@@ -112,6 +112,13 @@ public struct RegisterBroker: Hashable, Sendable {
     public var absentFolders: [UUID128] = []
   }
 
+  /// How far the replica's log reaches, if it may have lost acknowledged records that were not synced.
+  func unsynced(_ place: TopicPartition, of topic: Topic) -> LogReach? {
+    // Not the broker's last registration: the folder may have failed or been absent during that one.
+    let used = topic[place.partition]?.folder(on: registration.id).flatMap { folderUses[$0]?.epoch.rawValue } ?? 0
+    return topic.configuration.flush == .os || max(used, 0) < topic.syncedSince.rawValue ? unsynced[place] : nil
+  }
+
   /// The folders that have not seen the last registration they took part in, and so must be older copies. `known` is the
   /// broker's latest one.
   func olderFolders(than known: BrokerRegistration?) -> [UUID128] {

@@ -5,6 +5,8 @@ final class SimulatedFolder {
   let id: UUID128
   /// False if the next process will start without it.
   var isMounted = true
+  /// The last registration under which it was usable.
+  var epoch = BrokerEpoch(0)
   /// The files of each replica.
   var disks: [TopicPartition: SimulatedDisk] = [:]
   /// The replicas that have been created here, and not been removed since.

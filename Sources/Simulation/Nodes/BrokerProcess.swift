@@ -111,14 +111,14 @@ final class BrokerProcess: MetadataFollower {
       version: "1")
     let request = RegisterBroker(
       registration: registration, clusterID: nil, damaged: directory.damages.mapValues(\.found.end),
-      unsynced: directory.unsynced)
+      unsynced: directory.unsynced, folderUses: directory.folderUses)
     ask(.registerBroker(request)) { [self] answer in
       guard case .success(.brokerRegistered(let reply))? = answer else {
         return world.after(.milliseconds(200), self) { [self] in register() }
       }
       epoch = reply.epoch
-      (machine.isLeftOpen, directory.unsynced) = (true, [:])
-      directory.handle(.registered(reply.epoch))
+      machine.isLeftOpen = true
+      directory.registered(reply.epoch)
       sendHeartbeat()
     }
   }

@@ -14,7 +14,9 @@ final class SimulatedDirectory: DiskKnowledge {
   /// Replicas that hold less than they once did.
   private(set) var damages: [TopicPartition: ReplicaDamage] = [:]
   /// The logs that the last process has left open. Reported until this one has registered.
-  var unsynced: [TopicPartition: LogReach]
+  private(set) var unsynced: [TopicPartition: LogReach]
+  /// The folders whose disks failed while their logs were opened.
+  private var unreadFolders: Set<UUID128> = []
   private var failedFolders: Set<UUID128> = []
   private unowned let broker: BrokerProcess
   private let world: World
@@ -34,6 +36,7 @@ final class SimulatedDirectory: DiskKnowledge {
     }
     roster = Roster(broker: broker.id, folders: folders.map(\.id), found: found)
     unsynced = broker.machine.isLeftOpen ? FoundReplica.reaches(among: found) : [:]
+    for replica in found { if case .failure(.disk) = replica.outcome { unreadFolders.insert(replica.folder) } }
     for (place, damage) in FoundReplica.damages(among: found) { _ = note(damage, of: place) }
   }
 
@@ -53,6 +56,16 @@ final class SimulatedDirectory: DiskKnowledge {
       }
       return .failure(error)
     }
+  }
+
+  var folderUses: [UUID128: FolderMemory] {
+    Dictionary(uniqueKeysWithValues: folders.map { ($0.id, FolderMemory(epoch: $0.epoch, processes: [])) })
+  }
+
+  func registered(_ epoch: BrokerEpoch) {
+    unsynced = [:]
+    for folder in folders where !unreadFolders.union(failedFolders).contains(folder.id) { folder.epoch = epoch }
+    handle(.registered(epoch))
   }
 
   func damage(of place: TopicPartition) -> ReplicaDamage? { damages[place] }

@@ -28,14 +28,13 @@ extension Draft {
       }
     }
     try checkOwnFolders(asked)
-    let previous = image.broker(asked.id)?.epoch ?? BrokerEpoch(0)
     let older = request.olderFolders(than: image.broker(asked.id)?.registration)
     var registration = asked.with(epoch: BrokerEpoch(image.endOffset.rawValue))
     registration.absentFolders = absentFolders(in: asked)
     emit(.brokerRegistered(registration))
     for (place, state) in image.partitions(on: asked.id) {
       let isOlder = state.folder(on: asked.id).map(older.contains) ?? !older.isEmpty
-      let unsynced = image.topic(place.topic)?.mayBeUnsynced(under: previous) == true ? request.unsynced[place] : nil
+      let unsynced = image.topic(place.topic).flatMap { request.unsynced(place, of: $0) }
       noteReturn(place, state, of: asked.id, damage: isOlder ? .nothing : request.damaged[place], unsynced: unsynced)
     }
     return .init(

@@ -143,11 +143,6 @@ public struct Topic: Hashable, Sendable {
   /// Where in the metadata log it last gave up `flush=os`; zero if it never has.
   var syncedSince = MetadataOffset.zero
 
-  /// True if a broker registered under `epoch` may have acknowledged records without syncing them.
-  func mayBeUnsynced(under epoch: BrokerEpoch) -> Bool {
-    configuration.flush == .os || epoch.rawValue < syncedSince.rawValue
-  }
-
   /// The state of the partition with this index; nil if there is none.
   public subscript(index: PartitionIndex) -> PartitionState? {
     partitions.indices.contains(Int(index.rawValue)) ? partitions[Int(index.rawValue)] : nil
