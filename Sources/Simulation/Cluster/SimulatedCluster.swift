@@ -166,10 +166,7 @@ final class SimulatedCluster {
   func heal() {
     world.network.mendAll()
     for machine in machines {
-      for disk in machine.sortedDisks {
-        disk.bytesMax = .max
-        disk.failingSync = nil
-      }
+      for folder in machine.folders { folder.heal() }
       mountAll(of: machine)
       machine.slowness = 1
       broker(machine)?.setSlowness(1)

@@ -27,6 +27,11 @@ final class SimulatedFolder {
     writeList()
   }
 
+  /// Ends the faults of all replicas' files, including those put aside, which the next process takes back.
+  func heal() {
+    for disk in Array(disks.values) + aside.values { (disk.bytesMax, disk.failingSync) = (.max, nil) }
+  }
+
   func writeList() { listed = held }
 
   /// The files of a replica, which are new if it has none.
