@@ -131,12 +131,14 @@ struct DamageTests {
   @Test("what is never synced is not given up for a broker whose crash is not known yet")
   func crashesInTurn() throws {
     var cluster = try Cluster(brokers: 3)
-    try cluster.create("orders", assignments: [[1, 2, 3]], overrides: ["flush": "os"])
+    try cluster.create("orders", assignments: [[3, 1, 2]], overrides: ["flush": "os"])
     for (id, left) in [(Int32(1), position(0, 40)), (2, position(0, 40)), (3, position(0, 10))] {
       let registration = Cluster.registration(broker: id, incarnation: 2)
       let unsynced = [try cluster.place("orders", 0): left]
       try cluster.ask(.registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
       try cluster.heartbeat(id)
+      // The leader has to learn that it is alone before it can feed that replica.
+      if id == 2 { #expect(try state(cluster).leader == BrokerID(3) && state(cluster).leaderEpoch == LeaderEpoch(1)) }
     }
     #expect(try state(cluster).leader == BrokerID(2))
   }

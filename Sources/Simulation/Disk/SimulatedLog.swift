@@ -311,13 +311,15 @@ final class SimulatedLog {
     return try disk.perform(effect, bytes: bytes.removeValue(forKey: at) ?? [])
   }
 
-  /// Makes everything durable before a clean shutdown.
-  func close() {
-    if case .open = log.state { log.close(into: &effects) }
+  /// Makes everything durable before a clean shutdown. Returns false if that fails.
+  func close() -> Bool {
+    defer { abandon() }
+    let wasOpen = log.state == .open
+    if wasOpen { log.close(into: &effects) }
     for (effect, _) in queue + effects.map({ ($0, log.generation) }) {
-      do throws(LogFailure) { _ = try perform(effect) } catch { break }
+      do throws(LogFailure) { _ = try perform(effect) } catch { return false }
     }
-    abandon()
+    return wasOpen
   }
 
   /// Stops all work on a log that has been closed or deleted.

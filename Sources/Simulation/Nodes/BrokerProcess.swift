@@ -95,8 +95,8 @@ final class BrokerProcess: MetadataFollower {
   }
 
   private func end() {
-    for replica in sortedReplicas { replica.storage.close() }
-    machine.isLeftOpen = directory.faults != FolderFaults()
+    let closed = sortedReplicas.map { $0.storage.close() }
+    machine.isLeftOpen = closed.contains(false) || !directory.faults.failed.isEmpty
     die()
     onStopped?()
   }

@@ -63,6 +63,10 @@ extension Draft {
       if let damage { next.lose(broker, damage) }
       if let unsynced { next.lose(broker, unsynced, isOnlyUnsynced: true) }
       next.settleAll(in: circumstances)
+      // A leader that has not heard of this would count on the replica for records beyond the end that is noted here.
+      if unsynced != nil, next.leader != nil, next.members.contains(broker) {
+        next.leaderEpoch = state.leaderEpoch.next
+      }
     }
     put(next, at: place)
   }

@@ -373,7 +373,8 @@ final class BrokerLane {
     partitions = [:]
     var left = closing.count
     guard left > 0 else { return completion(true) }
-    var isClean = true
+    // A log that waits for room is closed without a sync.
+    var isClean = closing.allSatisfy { $0.log.state == .open }
     for partition in closing {
       partition.resign()
       partition.log.close { [self] result in
