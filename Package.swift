@@ -134,7 +134,8 @@ let tests: [Target] = [
   test("ModelTests", ["Model"]),
   test("RecordBatchTests", ["Model", "RecordBatch"]),
   test(
-    "TransportTests", ["Model", "Bytes", "Messages", "Runtime", "Transport", "COpenSSL", "CNghttp2", "TestSupport"]),
+    "TransportTests",
+    ["Model", "Bytes", "Messages", "Runtime", "Transport", "COpenSSL", "CNghttp2", "CShims", "TestSupport"]),
   test("MessagesTests", ["Model", "Bytes", "CMessages", "Messages", "InteropMessages"]),
   test("SegmentedLogTests", ["Model", "RecordBatch", "SegmentedLog", "Simulation"]),
   test(

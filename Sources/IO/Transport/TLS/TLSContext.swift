@@ -14,6 +14,9 @@ public final class TLSContext: Sendable {
     case client
   }
 
+  /// The library that computes AES-GCM in this process, with its version.
+  public static var cipherLibrary: String { String(cString: newswire_tls_cipher_source()) }
+
   /// The side for which this context is used.
   public let role: Role
   /// The certificate files and rules.
@@ -61,7 +64,7 @@ final class LoadedTLSContext: @unchecked Sendable {
     nodeAuthority = try Self.authority(configuration.nodeAuthorityPath)
     clientAuthority =
       if role == .server, let path = configuration.clientAuthorityPath { try Self.authority(path) } else { [] }
-    guard let context = SSL_CTX_new(role == .server ? TLS_server_method() : TLS_client_method()) else {
+    guard let context = newswire_tls_context(role == .server ? TLS_server_method() : TLS_client_method()) else {
       throw TLSError("OpenSSL cannot create a context: \(TLSErrorQueue.take() ?? "out of memory")")
     }
     pointer = context

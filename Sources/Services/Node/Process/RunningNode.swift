@@ -65,7 +65,8 @@ struct RunningNode: Sendable {
       let bound = try await server.listen(SocketAddress(host: listener.bind.host, port: listener.bind.port))
       servers.append(server)
       advertised.append(Self.advertised(listener, bound))
-      logger.info("listening", ["listener": "\(listener.name)", "address": "\(bound)"])
+      logger.info(
+        "listening", ["listener": "\(listener.name)", "address": "\(bound)", "aes_gcm": "\(TLSContext.cipherLibrary)"])
     }
     self.servers = servers
     let metrics = configuration.value(metricsKey)

@@ -13,7 +13,7 @@ final class TLSPipeSession {
   private var gathering: OpaquePointer?
 
   init(_ method: OpaquePointer?, _ socket: Int32, certificate: String, key: String) throws {
-    guard let context = SSL_CTX_new(method), shims_tls_restrict(context) != 0,
+    guard let context = newswire_tls_context(method), shims_tls_restrict(context) != 0,
       SSL_CTX_set_ciphersuites(context, Self.cipherSuite) == 1,
       SSL_CTX_use_certificate_chain_file(context, certificate) == 1,
       SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) == 1, let ssl = SSL_new(context),

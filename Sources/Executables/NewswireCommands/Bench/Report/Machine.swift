@@ -1,5 +1,6 @@
 internal import Glibc
 internal import Runtime
+internal import Transport
 
 /// The machine on which a measurement was made.
 struct Machine: Hashable, Sendable {
@@ -35,7 +36,7 @@ struct Machine: Hashable, Sendable {
     .object([
       .init(name: "cores", value: JSON(cores)), .init(name: "processor", value: .string(processor)),
       .init(name: "memory_megabytes", value: JSON(memoryMegabytes)), .init(name: "system", value: .string(system)),
-      .init(name: "load_before", value: JSON(load)),
+      .init(name: "aes_gcm", value: .string(TLSContext.cipherLibrary)), .init(name: "load_before", value: JSON(load)),
     ])
   }
 }
