@@ -109,10 +109,12 @@ class FieldCode:
             if self.field.type in NUMBERS:
                 return [f"{name} = CValue.numbers({source}, {count})"]
             if self.field.type == Field.TYPE_MESSAGE:
-                return [f"{name} = CValue.messages({source}, {count})"]
+                return [f"CValue.assign(&{name}, {source}, {count})"]
             return [f"{name} = CValue.array({source}, {count}) {{ {self.from_c('$0')} }}"]
         if self.field.type == Field.TYPE_MESSAGE:
-            return [f"if let message = {source} {{ {name} = .init(wire: message) }}"]
+            return [f"{name} = {source}.map {{ .init(wire: $0) }}"]
+        if self.field.type in (Field.TYPE_STRING, Field.TYPE_BYTES):
+            return [f"CValue.assign(&{name}, {source})"]
         return [f"{name} = {self.from_c(source)}"]
 
     def encode_lines(self):
@@ -165,13 +167,15 @@ class OneofCode:
 
     def decode_lines(self):
         if self.single:
-            value = self.single.from_c(f"wire.pointee.{self.single.c}")
-            return [f"if {self.case}.rawValue == {self.single.field.number} {{ self.{self.name} = {value} }}"]
+            source, is_there = f"wire.pointee.{self.single.c}", f"{self.case}.rawValue == {self.single.field.number}"
+            if self.single.field.type == Field.TYPE_BYTES:
+                return [f"CValue.assign(&self.{self.name}, {is_there} ? {source} : nil)"]
+            return [f"self.{self.name} = {is_there} ? .some({self.single.from_c(source)}) : nil"]
         lines = [f"switch {self.case}.rawValue {{"]
         for field in self.fields:
             value = field.from_c(f"wire.pointee.{field.c}")
             lines.append(f"case {field.field.number}: self.{self.name} = .{field.name}({value})")
-        return lines + ["default: break", "}"]
+        return lines + [f"default: self.{self.name} = nil", "}"]
 
     def encode_lines(self):
         def assign(field):

@@ -104,11 +104,13 @@ def wire_lines(model, message):
         f"  package static let schema = MessageSchema(of: {ctype}.self, {prefix}__init)",
         "",
         "  /// Reads the message from its bytes; throws if they are not exactly one.",
-        "  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }",
+        "  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }",
+        "  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.",
+        "  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }",
         "  /// The message as bytes.",
         "  public func encoded() -> EncodedMessage { WireCodec.encode(self) }",
         "",
-        f"  package init(wire: UnsafePointer<{ctype}>) {{",
+        f"  package mutating func assign(_ wire: UnsafePointer<{ctype}>) {{",
     ]
     out += ["    " + line for member in fields for line in member.decode_lines()]
     out += ["  }", "", f"  package func fill(_ wire: UnsafeMutablePointer<{ctype}>, in arena: Arena) {{"]

@@ -93,6 +93,27 @@ struct EveryMessageTests {
     #expect(everyMessage.count > 150)
   }
 
+  /// Decodes the inputs into the same message, one after another, and checks that nothing stays from the one before.
+  func overwrite<M: WireMessage>(_ type: M.Type, with inputs: [[UInt8]]) throws {
+    var message = M()
+    for bytes in inputs {
+      try message.decode(ByteSlice(bytes))
+      #expect(message == (try M(decoding: bytes)), "\(M.messageName): \(bytes)")
+    }
+  }
+
+  @Test("decoding into a message leaves nothing of what it was")
+  func overwritten() throws {
+    var writer = SampleWriter()
+    for type in everyMessage {
+      let samples = (0..<4).map { _ in writer.message(type.schema.descriptor) }
+      try overwrite(type, with: samples + [samples[3], [], samples[0]])
+    }
+    let records = [NewswireV1.Record(key: [1], value: [2, 3]), NewswireV1.Record(value: []), NewswireV1.Record()]
+    try overwrite(
+      NewswireV1.ProduceRequest.self, with: records.map { NewswireV1.ProduceRequest(records: [$0]).serialized })
+  }
+
   @Test("its name is that of its C descriptor")
   func messageNames() {
     for type in everyMessage {

@@ -16,6 +16,17 @@ struct PayloadTests {
     #expect(encoded.count == 306)
   }
 
+  @Test("the head can be decoded as soon as the payload's length has arrived")
+  func head() {
+    let bytes: [UInt8] = [0x08, 1, 0xC2, 0x3E, 0xAC, 0x02, 5, 5]
+    for count in 0...bytes.count {
+      let found = bytes.prefix(count).withUnsafeBytes { Everything.head(of: $0) }
+      #expect(found?.head == (count < 6 ? nil : Everything(int32Value: 1)))
+      #expect(found?.payloadStart == (count < 6 ? nil : 6))
+    }
+    #expect([UInt8]([0x0F, 1, 0xC2, 0x3E, 1]).withUnsafeBytes { Everything.head(of: $0) } == nil)
+  }
+
   @Test("an empty payload is not sent")
   func emptyPayload() throws {
     #expect(Everything(int32Value: 1, payload: .bytes(.empty)).serialized == [0x08, 1])

@@ -5,6 +5,10 @@ import Model
 
 /// Records all events of one stream.
 final class RecordingHandler: HTTP2StreamHandler {
+  var wantedPageOffset: Int?
+
+  func pageOffset(forMessageStarting bytes: UnsafeRawBufferPointer) -> Int? { wantedPageOffset }
+
   enum Event: Equatable {
     case headers([String: String])
     case message([UInt8], isCompressed: Bool)

@@ -207,6 +207,24 @@ struct TLSConnectionTests {
     }
   }
 
+  @Test("passes on the records before a forged one, and nothing of that")
+  func forged() async throws {
+    try await onLoop { loop, tls in
+      let scene = try Scene(loop, tls)
+      scene.shakeHands()
+      let place = UnsafeMutableRawBufferPointer.allocate(byteCount: 100, alignment: 1)
+      defer { place.deallocate() }
+      scene.carried.placeForPlaintext = place
+      var records = scene.client.write([1, 2]) + scene.client.write([3]) + scene.client.write([4, 5])
+      records[records.count - 18] ^= 1
+      scene.deliver(records)
+      scene.deliver(scene.client.write([6]))
+      #expect(scene.carried.received == [1, 2, 3])
+      #expect(!scene.link.takeWritten().isEmpty, "an alert")
+      scene.connection.close("done")
+    }
+  }
+
   @Test("what a full socket does not take goes out later, in order and whole")
   func fullSocket() async throws {
     try await onLoop { loop, tls in

@@ -1,5 +1,6 @@
 import Bytes
 import CNghttp2
+import Messages
 import Testing
 
 @testable import Transport
@@ -35,6 +36,34 @@ struct UsedAgainTests {
     let last = try #require(take(framed("last"), by: &assembler))
     #expect([kept, next, last].map(\.array) == ["kept", "next", "last"].map { Array($0.utf8) })
     #expect(try #require(take(framed(""), by: &assembler)).isEmpty)
+  }
+
+  @Test("a large message starts where its handler wants it within a page", arguments: [0, 1, 4095, -77, 1 << 33 + 5])
+  func placed(offset: Int) throws {
+    let handler = RecordingHandler()
+    handler.wantedPageOffset = offset
+    let content = (0..<1 << 16).map { UInt8(truncatingIfNeeded: $0 / 7) }
+    var assembler = MessageAssembler()
+    let message = ([0, 0, 1, 0, 0] + content).withUnsafeBytes { bytes -> ByteSlice? in
+      var (first, rest) = (
+        UnsafeRawBufferPointer(rebasing: bytes[..<99]), UnsafeRawBufferPointer(rebasing: bytes[99...])
+      )
+      _ = assembler.take(&first, messageBytesMax: 1 << 20, for: handler)
+      guard case .message(let message, _) = assembler.take(&rest, messageBytesMax: 1 << 20) else { return nil }
+      return message
+    }
+    #expect(message?.array == content)
+    #expect(message?.withUnsafeBytes { Int(bitPattern: $0.baseAddress) & 4095 } == offset & 4095)
+    #expect(try #require(take(framed("next"), by: &assembler)).array == Array("next".utf8))
+  }
+
+  @Test("a request that its handler keeps stays as it was")
+  func keptRequest() throws {
+    let decoder = RequestDecoder()
+    let requests = (UInt8(1)...3).map { NewswireV1.ProduceRequest(records: [NewswireV1.Record(value: [$0, $0])]) }
+    var kept: [NewswireV1.ProduceRequest] = []
+    for request in requests { try decoder.decode(ByteSlice(request.serialized)) { kept.append($0) } }
+    #expect(kept == requests)
   }
 
   @Test("pieces lie apart until their memory is given up")

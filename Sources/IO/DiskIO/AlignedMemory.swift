@@ -36,14 +36,24 @@ final class AlignedMemory {
     return UnsafeMutableRawBufferPointer(rebasing: memory[..<count])
   }
 
-  /// Copies the next `count` bytes of `parts` into the buffer.
-  func fill(_ count: Int, from parts: inout WriteParts) -> UnsafeMutableRawBufferPointer {
-    let target = room(count)
-    var done = 0
-    while let bytes = parts.take(count - done) {
-      UnsafeMutableRawBufferPointer(rebasing: target[done...]).copyMemory(from: bytes)
-      done += bytes.count
+  /// Takes the next `count` bytes of `parts` as whole blocks. Those that are aligned in memory stay where they are; the
+  /// others are put together in the buffer.
+  func blocks(_ count: Int, from parts: inout WriteParts) -> WriteParts {
+    var free = room(count)
+    var blocks = WriteParts()
+    func copy(_ bytes: Slice<UnsafeRawBufferPointer>) {
+      free.copyMemory(from: UnsafeRawBufferPointer(rebasing: bytes))
+      blocks.append(UnsafeRawBufferPointer(rebasing: free[..<bytes.count]))
+      free = UnsafeMutableRawBufferPointer(rebasing: free[bytes.count...])
     }
-    return target
+    while let bytes = parts.take(count - blocks.count) {
+      let start = min(-blocks.count & (Self.blockBytes - 1), bytes.count)
+      let isAligned = (Int(bitPattern: bytes.baseAddress) + start).isMultiple(of: Self.blockBytes)
+      let end = isAligned ? start + (bytes.count - start) / Self.blockBytes * Self.blockBytes : start
+      copy(bytes[..<start])
+      blocks.append(UnsafeRawBufferPointer(rebasing: bytes[start..<end]))
+      copy(bytes[end...])
+    }
+    return blocks
   }
 }

@@ -97,6 +97,8 @@ public final class PartitionLog {
   public var logStartOffset: Offset { log.logStartOffset }
   /// The offset of the next record to be appended.
   public var logEndOffset: Offset { log.logEndOffset }
+  /// The position of the next batch in its file, unless it begins a new one.
+  public var endPosition: Int { log.end.position }
   /// The end of what has been handed to the operating system and can be read.
   public var writtenEndOffset: Offset { log.writtenEnd.offset }
   /// A lower bound for the number of bytes written after `place`.

@@ -72,10 +72,11 @@ struct WriteRun {
     var position = blocks.lowerBound
     while position < blocks.upperBound {
       var ahead = parts
-      let bytes = memory.fill(min(blocks.upperBound - position, memory.byteCount), from: &ahead)
+      let count = min(blocks.upperBound - position, memory.byteCount)
+      var aligned = memory.blocks(count, from: &ahead)
       do throws(LogFailure) {
         try file.withDescriptor { (descriptor) throws(LogFailure) in
-          try SystemCalls.write(descriptor, UnsafeRawBufferPointer(bytes), at: position, file: name())
+          try aligned.write(descriptor, upTo: count, at: position, file: name()) { _ in }
         }
       } catch {
         guard case .disk(_, _, EINVAL, _) = error else { throw error }
@@ -84,8 +85,8 @@ struct WriteRun {
         return position
       }
       parts = ahead
-      position += bytes.count
-      progress(bytes.count)
+      position += count
+      progress(count)
     }
     return position
   }
@@ -100,10 +101,17 @@ struct WriteParts {
 
   mutating func reserve(_ partsCount: Int) { parts.reserveCapacity(partsCount) }
 
-  mutating func append(_ slice: ByteSlice) {
-    guard let storage = slice.storage else { return }
-    parts.append(iovec(iov_base: storage.base + slice.offset, iov_len: slice.count))
-    count += slice.count
+  mutating func append(_ slice: ByteSlice) { slice.withUnsafeBytes { append($0) } }
+
+  /// Adds bytes. If they follow the last ones in memory, both become one part.
+  mutating func append(_ bytes: UnsafeRawBufferPointer) {
+    guard let start = UnsafeMutableRawPointer(mutating: bytes.baseAddress), !bytes.isEmpty else { return }
+    count += bytes.count
+    if let last = parts.last, last.iov_base + last.iov_len == start {
+      parts[parts.count - 1].iov_len += bytes.count
+    } else {
+      parts.append(iovec(iov_base: start, iov_len: bytes.count))
+    }
   }
 
   /// The next contiguous bytes, at most `wanted`.

@@ -53,7 +53,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   private var tickTime: Instant?
   /// True once everything on the loop is being closed. From then on, nothing may schedule timers or connect.
   private(set) var isEnding = false
-  let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 4096)
+  let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
   var timers = TimerPool()
 
   // Accessed only by the owner, which calls `start` and `stop`.

@@ -20,11 +20,13 @@ extension GrpcTesting.Empty: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__Empty.self, grpc__testing__empty__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__Empty>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__Empty>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__Empty>, in arena: Arena) {

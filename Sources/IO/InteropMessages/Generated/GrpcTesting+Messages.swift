@@ -542,11 +542,13 @@ extension GrpcTesting.BoolValue: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__BoolValue.self, grpc__testing__bool_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__BoolValue>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__BoolValue>) {
     self.value = wire.pointee.value != 0
   }
 
@@ -563,13 +565,15 @@ extension GrpcTesting.Payload: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__Payload.self, grpc__testing__payload__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__Payload>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__Payload>) {
     self.type = .init(rawValue: Int32(bitPattern: wire.pointee.type.rawValue))
-    self.body = CValue.bytes(wire.pointee.body)
+    CValue.assign(&self.body, wire.pointee.body)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__Payload>, in arena: Arena) {
@@ -586,13 +590,15 @@ extension GrpcTesting.EchoStatus: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__EchoStatus.self, grpc__testing__echo_status__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__EchoStatus>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__EchoStatus>) {
     self.code = wire.pointee.code
-    self.message = CValue.string(wire.pointee.message)
+    CValue.assign(&self.message, wire.pointee.message)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__EchoStatus>, in arena: Arena) {
@@ -609,23 +615,25 @@ extension GrpcTesting.SimpleRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__SimpleRequest.self, grpc__testing__simple_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__SimpleRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__SimpleRequest>) {
     self.responseType = .init(rawValue: Int32(bitPattern: wire.pointee.response_type.rawValue))
     self.responseSize = wire.pointee.response_size
-    if let message = wire.pointee.payload { self.payload = .init(wire: message) }
+    self.payload = wire.pointee.payload.map { .init(wire: $0) }
     self.fillUsername = wire.pointee.fill_username != 0
     self.fillOauthScope = wire.pointee.fill_oauth_scope != 0
-    if let message = wire.pointee.response_compressed { self.responseCompressed = .init(wire: message) }
-    if let message = wire.pointee.response_status { self.responseStatus = .init(wire: message) }
-    if let message = wire.pointee.expect_compressed { self.expectCompressed = .init(wire: message) }
+    self.responseCompressed = wire.pointee.response_compressed.map { .init(wire: $0) }
+    self.responseStatus = wire.pointee.response_status.map { .init(wire: $0) }
+    self.expectCompressed = wire.pointee.expect_compressed.map { .init(wire: $0) }
     self.fillServerID = wire.pointee.fill_server_id != 0
     self.fillGrpclbRouteType = wire.pointee.fill_grpclb_route_type != 0
-    if let message = wire.pointee.orca_per_query_report { self.orcaPerQueryReport = .init(wire: message) }
-    if let message = wire.pointee.orca_oob_report { self.orcaOobReport = .init(wire: message) }
+    self.orcaPerQueryReport = wire.pointee.orca_per_query_report.map { .init(wire: $0) }
+    self.orcaOobReport = wire.pointee.orca_oob_report.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__SimpleRequest>, in arena: Arena) {
@@ -652,17 +660,19 @@ extension GrpcTesting.SimpleResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__SimpleResponse.self, grpc__testing__simple_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__SimpleResponse>) {
-    if let message = wire.pointee.payload { self.payload = .init(wire: message) }
-    self.username = CValue.string(wire.pointee.username)
-    self.oauthScope = CValue.string(wire.pointee.oauth_scope)
-    self.serverID = CValue.string(wire.pointee.server_id)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__SimpleResponse>) {
+    self.payload = wire.pointee.payload.map { .init(wire: $0) }
+    CValue.assign(&self.username, wire.pointee.username)
+    CValue.assign(&self.oauthScope, wire.pointee.oauth_scope)
+    CValue.assign(&self.serverID, wire.pointee.server_id)
     self.grpclbRouteType = .init(rawValue: Int32(bitPattern: wire.pointee.grpclb_route_type.rawValue))
-    self.hostname = CValue.string(wire.pointee.hostname)
+    CValue.assign(&self.hostname, wire.pointee.hostname)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__SimpleResponse>, in arena: Arena) {
@@ -683,13 +693,15 @@ extension GrpcTesting.StreamingInputCallRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__StreamingInputCallRequest.self, grpc__testing__streaming_input_call_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__StreamingInputCallRequest>) {
-    if let message = wire.pointee.payload { self.payload = .init(wire: message) }
-    if let message = wire.pointee.expect_compressed { self.expectCompressed = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__StreamingInputCallRequest>) {
+    self.payload = wire.pointee.payload.map { .init(wire: $0) }
+    self.expectCompressed = wire.pointee.expect_compressed.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__StreamingInputCallRequest>, in arena: Arena) {
@@ -706,11 +718,13 @@ extension GrpcTesting.StreamingInputCallResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__StreamingInputCallResponse.self, grpc__testing__streaming_input_call_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__StreamingInputCallResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__StreamingInputCallResponse>) {
     self.aggregatedPayloadSize = wire.pointee.aggregated_payload_size
   }
 
@@ -727,14 +741,16 @@ extension GrpcTesting.ResponseParameters: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__ResponseParameters.self, grpc__testing__response_parameters__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__ResponseParameters>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__ResponseParameters>) {
     self.size = wire.pointee.size
     self.intervalUs = wire.pointee.interval_us
-    if let message = wire.pointee.compressed { self.compressed = .init(wire: message) }
+    self.compressed = wire.pointee.compressed.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__ResponseParameters>, in arena: Arena) {
@@ -752,16 +768,18 @@ extension GrpcTesting.StreamingOutputCallRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__StreamingOutputCallRequest.self, grpc__testing__streaming_output_call_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__StreamingOutputCallRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__StreamingOutputCallRequest>) {
     self.responseType = .init(rawValue: Int32(bitPattern: wire.pointee.response_type.rawValue))
-    self.responseParameters = CValue.messages(wire.pointee.response_parameters, wire.pointee.n_response_parameters)
-    if let message = wire.pointee.payload { self.payload = .init(wire: message) }
-    if let message = wire.pointee.response_status { self.responseStatus = .init(wire: message) }
-    if let message = wire.pointee.orca_oob_report { self.orcaOobReport = .init(wire: message) }
+    CValue.assign(&self.responseParameters, wire.pointee.response_parameters, wire.pointee.n_response_parameters)
+    self.payload = wire.pointee.payload.map { .init(wire: $0) }
+    self.responseStatus = wire.pointee.response_status.map { .init(wire: $0) }
+    self.orcaOobReport = wire.pointee.orca_oob_report.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__StreamingOutputCallRequest>, in arena: Arena) {
@@ -781,12 +799,14 @@ extension GrpcTesting.StreamingOutputCallResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__StreamingOutputCallResponse.self, grpc__testing__streaming_output_call_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__StreamingOutputCallResponse>) {
-    if let message = wire.pointee.payload { self.payload = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__StreamingOutputCallResponse>) {
+    self.payload = wire.pointee.payload.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__StreamingOutputCallResponse>, in arena: Arena) {
@@ -802,11 +822,13 @@ extension GrpcTesting.ReconnectParams: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__ReconnectParams.self, grpc__testing__reconnect_params__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__ReconnectParams>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__ReconnectParams>) {
     self.maxReconnectBackoffMs = wire.pointee.max_reconnect_backoff_ms
   }
 
@@ -823,11 +845,13 @@ extension GrpcTesting.ReconnectInfo: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__ReconnectInfo.self, grpc__testing__reconnect_info__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__ReconnectInfo>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__ReconnectInfo>) {
     self.passed = wire.pointee.passed != 0
     self.backoffMs = CValue.numbers(wire.pointee.backoff_ms, wire.pointee.n_backoff_ms)
   }
@@ -846,11 +870,13 @@ extension GrpcTesting.LoadBalancerStatsRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__LoadBalancerStatsRequest.self, grpc__testing__load_balancer_stats_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__LoadBalancerStatsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__LoadBalancerStatsRequest>) {
     self.numRpcs = wire.pointee.num_rpcs
     self.timeoutSec = wire.pointee.timeout_sec
   }
@@ -869,11 +895,13 @@ extension GrpcTesting.LoadBalancerStatsResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__LoadBalancerStatsResponse.self, grpc__testing__load_balancer_stats_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__LoadBalancerStatsResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__LoadBalancerStatsResponse>) {
     self.rpcsByPeer = CValue.dictionary(wire.pointee.rpcs_by_peer, wire.pointee.n_rpcs_by_peer) {
       (CValue.string($0.pointee.key), $0.pointee.value)
     }
@@ -906,11 +934,13 @@ extension GrpcTesting.LoadBalancerStatsResponse.RpcsByPeer: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__LoadBalancerStatsResponse__RpcsByPeer.self, grpc__testing__load_balancer_stats_response__rpcs_by_peer__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__LoadBalancerStatsResponse__RpcsByPeer>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__LoadBalancerStatsResponse__RpcsByPeer>) {
     self.rpcsByPeer = CValue.dictionary(wire.pointee.rpcs_by_peer, wire.pointee.n_rpcs_by_peer) {
       (CValue.string($0.pointee.key), $0.pointee.value)
     }
@@ -933,11 +963,13 @@ extension GrpcTesting.LoadBalancerAccumulatedStatsRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__LoadBalancerAccumulatedStatsRequest.self, grpc__testing__load_balancer_accumulated_stats_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__LoadBalancerAccumulatedStatsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__LoadBalancerAccumulatedStatsRequest>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__LoadBalancerAccumulatedStatsRequest>, in arena: Arena) {
@@ -952,11 +984,13 @@ extension GrpcTesting.LoadBalancerAccumulatedStatsResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__LoadBalancerAccumulatedStatsResponse.self, grpc__testing__load_balancer_accumulated_stats_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__LoadBalancerAccumulatedStatsResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__LoadBalancerAccumulatedStatsResponse>) {
     self.numRpcsStartedByMethod = CValue.dictionary(wire.pointee.num_rpcs_started_by_method, wire.pointee.n_num_rpcs_started_by_method) {
       (CValue.string($0.pointee.key), $0.pointee.value)
     }
@@ -1003,11 +1037,13 @@ extension GrpcTesting.LoadBalancerAccumulatedStatsResponse.MethodStats: WireMess
   package static let schema = MessageSchema(of: Grpc__Testing__LoadBalancerAccumulatedStatsResponse__MethodStats.self, grpc__testing__load_balancer_accumulated_stats_response__method_stats__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__LoadBalancerAccumulatedStatsResponse__MethodStats>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__LoadBalancerAccumulatedStatsResponse__MethodStats>) {
     self.rpcsStarted = wire.pointee.rpcs_started
     self.result = CValue.dictionary(wire.pointee.result, wire.pointee.n_result) {
       ($0.pointee.key, $0.pointee.value)
@@ -1032,13 +1068,15 @@ extension GrpcTesting.ClientConfigureRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__ClientConfigureRequest.self, grpc__testing__client_configure_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__ClientConfigureRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__ClientConfigureRequest>) {
     self.types = CValue.array(wire.pointee.types, wire.pointee.n_types) { .init(rawValue: Int32(bitPattern: $0.rawValue)) }
-    self.metadata = CValue.messages(wire.pointee.metadata, wire.pointee.n_metadata)
+    CValue.assign(&self.metadata, wire.pointee.metadata, wire.pointee.n_metadata)
     self.timeoutSec = wire.pointee.timeout_sec
   }
 
@@ -1057,14 +1095,16 @@ extension GrpcTesting.ClientConfigureRequest.Metadata: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__ClientConfigureRequest__Metadata.self, grpc__testing__client_configure_request__metadata__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__ClientConfigureRequest__Metadata>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__ClientConfigureRequest__Metadata>) {
     self.type = .init(rawValue: Int32(bitPattern: wire.pointee.type.rawValue))
-    self.key = CValue.string(wire.pointee.key)
-    self.value = CValue.string(wire.pointee.value)
+    CValue.assign(&self.key, wire.pointee.key)
+    CValue.assign(&self.value, wire.pointee.value)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__ClientConfigureRequest__Metadata>, in arena: Arena) {
@@ -1082,11 +1122,13 @@ extension GrpcTesting.ClientConfigureResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__ClientConfigureResponse.self, grpc__testing__client_configure_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__ClientConfigureResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__ClientConfigureResponse>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Testing__ClientConfigureResponse>, in arena: Arena) {
@@ -1101,11 +1143,13 @@ extension GrpcTesting.TestOrcaReport: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Testing__TestOrcaReport.self, grpc__testing__test_orca_report__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Testing__TestOrcaReport>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Testing__TestOrcaReport>) {
     self.cpuUtilization = wire.pointee.cpu_utilization
     self.memoryUtilization = wire.pointee.memory_utilization
     self.requestCost = CValue.dictionary(wire.pointee.request_cost, wire.pointee.n_request_cost) {

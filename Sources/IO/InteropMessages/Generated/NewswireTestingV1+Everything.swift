@@ -218,13 +218,15 @@ extension NewswireTestingV1.Leaf: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Testing__V1__Leaf.self, newswire__testing__v1__leaf__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Testing__V1__Leaf>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Testing__V1__Leaf>) {
     self.number = wire.pointee.number
-    self.text = CValue.string(wire.pointee.text)
+    CValue.assign(&self.text, wire.pointee.text)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Testing__V1__Leaf>, in arena: Arena) {
@@ -241,11 +243,13 @@ extension NewswireTestingV1.Everything: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Testing__V1__Everything.self, newswire__testing__v1__everything__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Testing__V1__Everything>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Testing__V1__Everything>) {
     self.int32Value = wire.pointee.int32_value
     self.int64Value = wire.pointee.int64_value
     self.uint32Value = wire.pointee.uint32_value
@@ -259,10 +263,10 @@ extension NewswireTestingV1.Everything: WireMessage {
     self.floatValue = wire.pointee.float_value
     self.doubleValue = wire.pointee.double_value
     self.boolValue = wire.pointee.bool_value != 0
-    self.stringValue = CValue.string(wire.pointee.string_value)
-    self.bytesValue = CValue.bytes(wire.pointee.bytes_value)
+    CValue.assign(&self.stringValue, wire.pointee.string_value)
+    CValue.assign(&self.bytesValue, wire.pointee.bytes_value)
     self.enumValue = .init(rawValue: wire.pointee.enum_value.rawValue)
-    if let message = wire.pointee.message_value { self.messageValue = .init(wire: message) }
+    self.messageValue = wire.pointee.message_value.map { .init(wire: $0) }
     self.int32List = CValue.numbers(wire.pointee.int32_list, wire.pointee.n_int32_list)
     self.sint64List = CValue.numbers(wire.pointee.sint64_list, wire.pointee.n_sint64_list)
     self.fixed64List = CValue.numbers(wire.pointee.fixed64_list, wire.pointee.n_fixed64_list)
@@ -271,14 +275,14 @@ extension NewswireTestingV1.Everything: WireMessage {
     self.enumList = CValue.array(wire.pointee.enum_list, wire.pointee.n_enum_list) { .init(rawValue: $0.rawValue) }
     self.stringList = CValue.array(wire.pointee.string_list, wire.pointee.n_string_list) { CValue.string($0) }
     self.bytesList = CValue.array(wire.pointee.bytes_list, wire.pointee.n_bytes_list) { CValue.bytes($0) }
-    self.innerList = CValue.messages(wire.pointee.inner_list, wire.pointee.n_inner_list)
+    CValue.assign(&self.innerList, wire.pointee.inner_list, wire.pointee.n_inner_list)
     self.textByNumber = CValue.dictionary(wire.pointee.text_by_number, wire.pointee.n_text_by_number) {
       ($0.pointee.key, CValue.string($0.pointee.value))
     }
     self.leafByName = CValue.dictionary(wire.pointee.leaf_by_name, wire.pointee.n_leaf_by_name) {
       (CValue.string($0.pointee.key), CValue.message($0.pointee.value))
     }
-    if wire.pointee.number_presence_case.rawValue == 29 { self.number = wire.pointee.number }
+    self.number = wire.pointee.number_presence_case.rawValue == 29 ? .some(wire.pointee.number) : nil
     switch wire.pointee.choice_case.rawValue {
     case 30: self.choice = .textChoice(CValue.string(wire.pointee.text_choice))
     case 31: self.choice = .bytesChoice(CValue.bytes(wire.pointee.bytes_choice))
@@ -286,7 +290,7 @@ extension NewswireTestingV1.Everything: WireMessage {
     case 33: self.choice = .boolChoice(wire.pointee.bool_choice != 0)
     case 34: self.choice = .signChoice(.init(rawValue: wire.pointee.sign_choice.rawValue))
     case 35: self.choice = .doubleChoice(wire.pointee.double_choice)
-    default: break
+    default: self.choice = nil
     }
   }
 
@@ -368,12 +372,14 @@ extension NewswireTestingV1.Everything.Inner: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Testing__V1__Everything__Inner.self, newswire__testing__v1__everything__inner__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Testing__V1__Everything__Inner>) {
-    self.leaves = CValue.messages(wire.pointee.leaves, wire.pointee.n_leaves)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Testing__V1__Everything__Inner>) {
+    CValue.assign(&self.leaves, wire.pointee.leaves, wire.pointee.n_leaves)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Testing__V1__Everything__Inner>, in arena: Arena) {

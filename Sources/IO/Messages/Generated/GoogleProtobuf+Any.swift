@@ -33,13 +33,15 @@ extension GoogleProtobuf.AnyMessage: WireMessage {
   package static let schema = MessageSchema(of: Google__Protobuf__Any.self, google__protobuf__any__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Protobuf__Any>) {
-    self.typeURL = CValue.string(wire.pointee.type_url)
-    self.value = CValue.bytes(wire.pointee.value)
+  package mutating func assign(_ wire: UnsafePointer<Google__Protobuf__Any>) {
+    CValue.assign(&self.typeURL, wire.pointee.type_url)
+    CValue.assign(&self.value, wire.pointee.value)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Protobuf__Any>, in arena: Arena) {

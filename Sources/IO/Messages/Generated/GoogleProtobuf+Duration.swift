@@ -33,11 +33,13 @@ extension GoogleProtobuf.Duration: WireMessage {
   package static let schema = MessageSchema(of: Google__Protobuf__Duration.self, google__protobuf__duration__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Protobuf__Duration>) {
+  package mutating func assign(_ wire: UnsafePointer<Google__Protobuf__Duration>) {
     self.seconds = wire.pointee.seconds
     self.nanos = wire.pointee.nanos
   }

@@ -289,13 +289,15 @@ extension GoogleRpc.ErrorInfo: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__ErrorInfo.self, google__rpc__error_info__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__ErrorInfo>) {
-    self.reason = CValue.string(wire.pointee.reason)
-    self.domain = CValue.string(wire.pointee.domain)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__ErrorInfo>) {
+    CValue.assign(&self.reason, wire.pointee.reason)
+    CValue.assign(&self.domain, wire.pointee.domain)
     self.metadata = CValue.dictionary(wire.pointee.metadata, wire.pointee.n_metadata) {
       (CValue.string($0.pointee.key), CValue.string($0.pointee.value))
     }
@@ -320,12 +322,14 @@ extension GoogleRpc.RetryInfo: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__RetryInfo.self, google__rpc__retry_info__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__RetryInfo>) {
-    if let message = wire.pointee.retry_delay { self.retryDelay = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__RetryInfo>) {
+    self.retryDelay = wire.pointee.retry_delay.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__RetryInfo>, in arena: Arena) {
@@ -341,13 +345,15 @@ extension GoogleRpc.DebugInfo: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__DebugInfo.self, google__rpc__debug_info__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__DebugInfo>) {
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__DebugInfo>) {
     self.stackEntries = CValue.array(wire.pointee.stack_entries, wire.pointee.n_stack_entries) { CValue.string($0) }
-    self.detail = CValue.string(wire.pointee.detail)
+    CValue.assign(&self.detail, wire.pointee.detail)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__DebugInfo>, in arena: Arena) {
@@ -364,12 +370,14 @@ extension GoogleRpc.QuotaFailure: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__QuotaFailure.self, google__rpc__quota_failure__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__QuotaFailure>) {
-    self.violations = CValue.messages(wire.pointee.violations, wire.pointee.n_violations)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__QuotaFailure>) {
+    CValue.assign(&self.violations, wire.pointee.violations, wire.pointee.n_violations)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__QuotaFailure>, in arena: Arena) {
@@ -385,13 +393,15 @@ extension GoogleRpc.QuotaFailure.Violation: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__QuotaFailure__Violation.self, google__rpc__quota_failure__violation__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__QuotaFailure__Violation>) {
-    self.subject = CValue.string(wire.pointee.subject)
-    self.description = CValue.string(wire.pointee.description)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__QuotaFailure__Violation>) {
+    CValue.assign(&self.subject, wire.pointee.subject)
+    CValue.assign(&self.description, wire.pointee.description)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__QuotaFailure__Violation>, in arena: Arena) {
@@ -408,12 +418,14 @@ extension GoogleRpc.PreconditionFailure: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__PreconditionFailure.self, google__rpc__precondition_failure__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__PreconditionFailure>) {
-    self.violations = CValue.messages(wire.pointee.violations, wire.pointee.n_violations)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__PreconditionFailure>) {
+    CValue.assign(&self.violations, wire.pointee.violations, wire.pointee.n_violations)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__PreconditionFailure>, in arena: Arena) {
@@ -429,14 +441,16 @@ extension GoogleRpc.PreconditionFailure.Violation: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__PreconditionFailure__Violation.self, google__rpc__precondition_failure__violation__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__PreconditionFailure__Violation>) {
-    self.type = CValue.string(wire.pointee.type)
-    self.subject = CValue.string(wire.pointee.subject)
-    self.description = CValue.string(wire.pointee.description)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__PreconditionFailure__Violation>) {
+    CValue.assign(&self.type, wire.pointee.type)
+    CValue.assign(&self.subject, wire.pointee.subject)
+    CValue.assign(&self.description, wire.pointee.description)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__PreconditionFailure__Violation>, in arena: Arena) {
@@ -454,12 +468,14 @@ extension GoogleRpc.BadRequest: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__BadRequest.self, google__rpc__bad_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__BadRequest>) {
-    self.fieldViolations = CValue.messages(wire.pointee.field_violations, wire.pointee.n_field_violations)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__BadRequest>) {
+    CValue.assign(&self.fieldViolations, wire.pointee.field_violations, wire.pointee.n_field_violations)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__BadRequest>, in arena: Arena) {
@@ -475,13 +491,15 @@ extension GoogleRpc.BadRequest.FieldViolation: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__BadRequest__FieldViolation.self, google__rpc__bad_request__field_violation__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__BadRequest__FieldViolation>) {
-    self.field = CValue.string(wire.pointee.field)
-    self.description = CValue.string(wire.pointee.description)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__BadRequest__FieldViolation>) {
+    CValue.assign(&self.field, wire.pointee.field)
+    CValue.assign(&self.description, wire.pointee.description)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__BadRequest__FieldViolation>, in arena: Arena) {
@@ -498,13 +516,15 @@ extension GoogleRpc.RequestInfo: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__RequestInfo.self, google__rpc__request_info__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__RequestInfo>) {
-    self.requestID = CValue.string(wire.pointee.request_id)
-    self.servingData = CValue.string(wire.pointee.serving_data)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__RequestInfo>) {
+    CValue.assign(&self.requestID, wire.pointee.request_id)
+    CValue.assign(&self.servingData, wire.pointee.serving_data)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__RequestInfo>, in arena: Arena) {
@@ -521,15 +541,17 @@ extension GoogleRpc.ResourceInfo: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__ResourceInfo.self, google__rpc__resource_info__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__ResourceInfo>) {
-    self.resourceType = CValue.string(wire.pointee.resource_type)
-    self.resourceName = CValue.string(wire.pointee.resource_name)
-    self.owner = CValue.string(wire.pointee.owner)
-    self.description = CValue.string(wire.pointee.description)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__ResourceInfo>) {
+    CValue.assign(&self.resourceType, wire.pointee.resource_type)
+    CValue.assign(&self.resourceName, wire.pointee.resource_name)
+    CValue.assign(&self.owner, wire.pointee.owner)
+    CValue.assign(&self.description, wire.pointee.description)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__ResourceInfo>, in arena: Arena) {
@@ -548,12 +570,14 @@ extension GoogleRpc.Help: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__Help.self, google__rpc__help__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__Help>) {
-    self.links = CValue.messages(wire.pointee.links, wire.pointee.n_links)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__Help>) {
+    CValue.assign(&self.links, wire.pointee.links, wire.pointee.n_links)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__Help>, in arena: Arena) {
@@ -569,13 +593,15 @@ extension GoogleRpc.Help.Link: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__Help__Link.self, google__rpc__help__link__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__Help__Link>) {
-    self.description = CValue.string(wire.pointee.description)
-    self.url = CValue.string(wire.pointee.url)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__Help__Link>) {
+    CValue.assign(&self.description, wire.pointee.description)
+    CValue.assign(&self.url, wire.pointee.url)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__Help__Link>, in arena: Arena) {
@@ -592,13 +618,15 @@ extension GoogleRpc.LocalizedMessage: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__LocalizedMessage.self, google__rpc__localized_message__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__LocalizedMessage>) {
-    self.locale = CValue.string(wire.pointee.locale)
-    self.message = CValue.string(wire.pointee.message)
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__LocalizedMessage>) {
+    CValue.assign(&self.locale, wire.pointee.locale)
+    CValue.assign(&self.message, wire.pointee.message)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__LocalizedMessage>, in arena: Arena) {

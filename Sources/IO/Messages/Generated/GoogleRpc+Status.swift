@@ -37,14 +37,16 @@ extension GoogleRpc.Status: WireMessage {
   package static let schema = MessageSchema(of: Google__Rpc__Status.self, google__rpc__status__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Google__Rpc__Status>) {
+  package mutating func assign(_ wire: UnsafePointer<Google__Rpc__Status>) {
     self.code = wire.pointee.code
-    self.message = CValue.string(wire.pointee.message)
-    self.details = CValue.messages(wire.pointee.details, wire.pointee.n_details)
+    CValue.assign(&self.message, wire.pointee.message)
+    CValue.assign(&self.details, wire.pointee.details, wire.pointee.n_details)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Google__Rpc__Status>, in arena: Arena) {

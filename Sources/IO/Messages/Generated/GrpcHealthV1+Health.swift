@@ -78,12 +78,14 @@ extension GrpcHealthV1.HealthCheckRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Health__V1__HealthCheckRequest.self, grpc__health__v1__health_check_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Health__V1__HealthCheckRequest>) {
-    self.service = CValue.string(wire.pointee.service)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Health__V1__HealthCheckRequest>) {
+    CValue.assign(&self.service, wire.pointee.service)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Health__V1__HealthCheckRequest>, in arena: Arena) {
@@ -99,11 +101,13 @@ extension GrpcHealthV1.HealthCheckResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Health__V1__HealthCheckResponse.self, grpc__health__v1__health_check_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Health__V1__HealthCheckResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Health__V1__HealthCheckResponse>) {
     self.status = .init(rawValue: Int32(bitPattern: wire.pointee.status.rawValue))
   }
 

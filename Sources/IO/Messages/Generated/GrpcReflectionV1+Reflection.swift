@@ -204,19 +204,21 @@ extension GrpcReflectionV1.ServerReflectionRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ServerReflectionRequest.self, grpc__reflection__v1__server_reflection_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ServerReflectionRequest>) {
-    self.host = CValue.string(wire.pointee.host)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ServerReflectionRequest>) {
+    CValue.assign(&self.host, wire.pointee.host)
     switch wire.pointee.message_request_case.rawValue {
     case 3: self.messageRequest = .fileByFilename(CValue.string(wire.pointee.file_by_filename))
     case 4: self.messageRequest = .fileContainingSymbol(CValue.string(wire.pointee.file_containing_symbol))
     case 5: self.messageRequest = .fileContainingExtension(CValue.message(wire.pointee.file_containing_extension))
     case 6: self.messageRequest = .allExtensionNumbersOfType(CValue.string(wire.pointee.all_extension_numbers_of_type))
     case 7: self.messageRequest = .listServices(CValue.string(wire.pointee.list_services))
-    default: break
+    default: self.messageRequest = nil
     }
   }
 
@@ -251,12 +253,14 @@ extension GrpcReflectionV1.ExtensionRequest: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ExtensionRequest.self, grpc__reflection__v1__extension_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ExtensionRequest>) {
-    self.containingType = CValue.string(wire.pointee.containing_type)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ExtensionRequest>) {
+    CValue.assign(&self.containingType, wire.pointee.containing_type)
     self.extensionNumber = wire.pointee.extension_number
   }
 
@@ -274,19 +278,21 @@ extension GrpcReflectionV1.ServerReflectionResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ServerReflectionResponse.self, grpc__reflection__v1__server_reflection_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ServerReflectionResponse>) {
-    self.validHost = CValue.string(wire.pointee.valid_host)
-    if let message = wire.pointee.original_request { self.originalRequest = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ServerReflectionResponse>) {
+    CValue.assign(&self.validHost, wire.pointee.valid_host)
+    self.originalRequest = wire.pointee.original_request.map { .init(wire: $0) }
     switch wire.pointee.message_response_case.rawValue {
     case 4: self.messageResponse = .fileDescriptorResponse(CValue.message(wire.pointee.file_descriptor_response))
     case 5: self.messageResponse = .allExtensionNumbersResponse(CValue.message(wire.pointee.all_extension_numbers_response))
     case 6: self.messageResponse = .listServicesResponse(CValue.message(wire.pointee.list_services_response))
     case 7: self.messageResponse = .errorResponse(CValue.message(wire.pointee.error_response))
-    default: break
+    default: self.messageResponse = nil
     }
   }
 
@@ -319,11 +325,13 @@ extension GrpcReflectionV1.FileDescriptorResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__FileDescriptorResponse.self, grpc__reflection__v1__file_descriptor_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__FileDescriptorResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__FileDescriptorResponse>) {
     self.fileDescriptorProto = CValue.array(wire.pointee.file_descriptor_proto, wire.pointee.n_file_descriptor_proto) { CValue.bytes($0) }
   }
 
@@ -340,12 +348,14 @@ extension GrpcReflectionV1.ExtensionNumberResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ExtensionNumberResponse.self, grpc__reflection__v1__extension_number_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ExtensionNumberResponse>) {
-    self.baseTypeName = CValue.string(wire.pointee.base_type_name)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ExtensionNumberResponse>) {
+    CValue.assign(&self.baseTypeName, wire.pointee.base_type_name)
     self.extensionNumber = CValue.numbers(wire.pointee.extension_number, wire.pointee.n_extension_number)
   }
 
@@ -363,12 +373,14 @@ extension GrpcReflectionV1.ListServiceResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ListServiceResponse.self, grpc__reflection__v1__list_service_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ListServiceResponse>) {
-    self.service = CValue.messages(wire.pointee.service, wire.pointee.n_service)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ListServiceResponse>) {
+    CValue.assign(&self.service, wire.pointee.service, wire.pointee.n_service)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Reflection__V1__ListServiceResponse>, in arena: Arena) {
@@ -384,12 +396,14 @@ extension GrpcReflectionV1.ServiceResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ServiceResponse.self, grpc__reflection__v1__service_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ServiceResponse>) {
-    self.name = CValue.string(wire.pointee.name)
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ServiceResponse>) {
+    CValue.assign(&self.name, wire.pointee.name)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Reflection__V1__ServiceResponse>, in arena: Arena) {
@@ -405,13 +419,15 @@ extension GrpcReflectionV1.ErrorResponse: WireMessage {
   package static let schema = MessageSchema(of: Grpc__Reflection__V1__ErrorResponse.self, grpc__reflection__v1__error_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Grpc__Reflection__V1__ErrorResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Grpc__Reflection__V1__ErrorResponse>) {
     self.errorCode = wire.pointee.error_code
-    self.errorMessage = CValue.string(wire.pointee.error_message)
+    CValue.assign(&self.errorMessage, wire.pointee.error_message)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Grpc__Reflection__V1__ErrorResponse>, in arena: Arena) {

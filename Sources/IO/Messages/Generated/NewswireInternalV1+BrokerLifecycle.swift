@@ -541,11 +541,13 @@ extension NewswireInternalV1.IdentifyProcessRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__IdentifyProcessRequest.self, newswire__internal__v1__identify_process_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__IdentifyProcessRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__IdentifyProcessRequest>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__IdentifyProcessRequest>, in arena: Arena) {
@@ -560,12 +562,14 @@ extension NewswireInternalV1.IdentifyProcessResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__IdentifyProcessResponse.self, newswire__internal__v1__identify_process_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__IdentifyProcessResponse>) {
-    self.incarnation = CValue.bytes(wire.pointee.incarnation)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__IdentifyProcessResponse>) {
+    CValue.assign(&self.incarnation, wire.pointee.incarnation)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__IdentifyProcessResponse>, in arena: Arena) {
@@ -581,13 +585,15 @@ extension NewswireInternalV1.ListenerAddress: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ListenerAddress.self, newswire__internal__v1__listener_address__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ListenerAddress>) {
-    self.name = CValue.string(wire.pointee.name)
-    self.host = CValue.string(wire.pointee.host)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ListenerAddress>) {
+    CValue.assign(&self.name, wire.pointee.name)
+    CValue.assign(&self.host, wire.pointee.host)
     self.port = wire.pointee.port
   }
 
@@ -606,22 +612,24 @@ extension NewswireInternalV1.RegisterBrokerRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RegisterBrokerRequest.self, newswire__internal__v1__register_broker_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RegisterBrokerRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RegisterBrokerRequest>) {
     self.brokerID = wire.pointee.broker_id
-    self.incarnation = CValue.bytes(wire.pointee.incarnation)
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
-    self.listeners = CValue.messages(wire.pointee.listeners, wire.pointee.n_listeners)
-    self.rack = CValue.string(wire.pointee.rack)
+    CValue.assign(&self.incarnation, wire.pointee.incarnation)
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
+    CValue.assign(&self.listeners, wire.pointee.listeners, wire.pointee.n_listeners)
+    CValue.assign(&self.rack, wire.pointee.rack)
     self.folderIDs = CValue.array(wire.pointee.folder_ids, wire.pointee.n_folder_ids) { CValue.bytes($0) }
-    self.softwareVersion = CValue.string(wire.pointee.software_version)
+    CValue.assign(&self.softwareVersion, wire.pointee.software_version)
     self.featureLevelMax = wire.pointee.feature_level_max
-    self.damagedLogs = CValue.messages(wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
-    self.folderUses = CValue.messages(wire.pointee.folder_uses, wire.pointee.n_folder_uses)
-    self.unsyncedLogs = CValue.messages(wire.pointee.unsynced_logs, wire.pointee.n_unsynced_logs)
+    CValue.assign(&self.damagedLogs, wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
+    CValue.assign(&self.folderUses, wire.pointee.folder_uses, wire.pointee.n_folder_uses)
+    CValue.assign(&self.unsyncedLogs, wire.pointee.unsynced_logs, wire.pointee.n_unsynced_logs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__RegisterBrokerRequest>, in arena: Arena) {
@@ -647,12 +655,14 @@ extension NewswireInternalV1.DamagedLog: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__DamagedLog.self, newswire__internal__v1__damaged_log__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__DamagedLog>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__DamagedLog>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.lastEpoch = wire.pointee.last_epoch
     self.endOffset = wire.pointee.end_offset
@@ -676,11 +686,13 @@ extension NewswireInternalV1.FolderUse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__FolderUse.self, newswire__internal__v1__folder_use__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__FolderUse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__FolderUse>) {
     self.brokerEpoch = wire.pointee.broker_epoch
     self.incarnations = CValue.array(wire.pointee.incarnations, wire.pointee.n_incarnations) { CValue.bytes($0) }
   }
@@ -699,13 +711,15 @@ extension NewswireInternalV1.RegisterBrokerResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RegisterBrokerResponse.self, newswire__internal__v1__register_broker_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RegisterBrokerResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RegisterBrokerResponse>) {
     self.brokerEpoch = wire.pointee.broker_epoch
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.leaseMs = wire.pointee.lease_ms
     self.heartbeatIntervalMs = wire.pointee.heartbeat_interval_ms
     self.olderFolderIDs = CValue.array(wire.pointee.older_folder_ids, wire.pointee.n_older_folder_ids) { CValue.bytes($0) }
@@ -730,20 +744,22 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerHeartbeatRequest.self, newswire__internal__v1__broker_heartbeat_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerHeartbeatRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerHeartbeatRequest>) {
     self.brokerID = wire.pointee.broker_id
     self.brokerEpoch = wire.pointee.broker_epoch
     self.metadataOffset = wire.pointee.metadata_offset
     self.wantShutdown = wire.pointee.want_shutdown != 0
     self.failedFolderIDs = CValue.array(wire.pointee.failed_folder_ids, wire.pointee.n_failed_folder_ids) { CValue.bytes($0) }
     self.fullFolderIDs = CValue.array(wire.pointee.full_folder_ids, wire.pointee.n_full_folder_ids) { CValue.bytes($0) }
-    self.damagedLogs = CValue.messages(wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
-    self.partitionSizes = CValue.messages(wire.pointee.partition_sizes, wire.pointee.n_partition_sizes)
-    if wire.pointee.room_bytes_presence_case.rawValue == 9 { self.roomBytes = wire.pointee.room_bytes }
+    CValue.assign(&self.damagedLogs, wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
+    CValue.assign(&self.partitionSizes, wire.pointee.partition_sizes, wire.pointee.n_partition_sizes)
+    self.roomBytes = wire.pointee.room_bytes_presence_case.rawValue == 9 ? .some(wire.pointee.room_bytes) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__BrokerHeartbeatRequest>, in arena: Arena) {
@@ -770,12 +786,14 @@ extension NewswireInternalV1.PartitionSize: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__PartitionSize.self, newswire__internal__v1__partition_size__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__PartitionSize>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__PartitionSize>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.sizeBytes = wire.pointee.size_bytes
   }
@@ -795,11 +813,13 @@ extension NewswireInternalV1.BrokerHeartbeatResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerHeartbeatResponse.self, newswire__internal__v1__broker_heartbeat_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerHeartbeatResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerHeartbeatResponse>) {
     self.fenced = wire.pointee.fenced != 0
     self.mayShutDown = wire.pointee.may_shut_down != 0
     self.leaseMs = wire.pointee.lease_ms
@@ -824,14 +844,16 @@ extension NewswireInternalV1.AlterPartitionsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AlterPartitionsRequest.self, newswire__internal__v1__alter_partitions_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AlterPartitionsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AlterPartitionsRequest>) {
     self.brokerID = wire.pointee.broker_id
     self.brokerEpoch = wire.pointee.broker_epoch
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__AlterPartitionsRequest>, in arena: Arena) {
@@ -849,16 +871,18 @@ extension NewswireInternalV1.PartitionAlteration: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__PartitionAlteration.self, newswire__internal__v1__partition_alteration__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__PartitionAlteration>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__PartitionAlteration>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.leaderEpoch = wire.pointee.leader_epoch
     self.partitionEpoch = wire.pointee.partition_epoch
-    self.inSyncReplicas = CValue.messages(wire.pointee.in_sync_replicas, wire.pointee.n_in_sync_replicas)
+    CValue.assign(&self.inSyncReplicas, wire.pointee.in_sync_replicas, wire.pointee.n_in_sync_replicas)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__PartitionAlteration>, in arena: Arena) {
@@ -878,11 +902,13 @@ extension NewswireInternalV1.InSyncReplica: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__InSyncReplica.self, newswire__internal__v1__in_sync_replica__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__InSyncReplica>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__InSyncReplica>) {
     self.brokerID = wire.pointee.broker_id
     self.brokerEpoch = wire.pointee.broker_epoch
   }
@@ -901,12 +927,14 @@ extension NewswireInternalV1.AlterPartitionsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AlterPartitionsResponse.self, newswire__internal__v1__alter_partitions_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AlterPartitionsResponse>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AlterPartitionsResponse>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__AlterPartitionsResponse>, in arena: Arena) {
@@ -922,15 +950,17 @@ extension NewswireInternalV1.PartitionAlterationResult: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__PartitionAlterationResult.self, newswire__internal__v1__partition_alteration_result__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__PartitionAlterationResult>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__PartitionAlterationResult>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    self.reason = CValue.string(wire.pointee.reason)
-    self.message = CValue.string(wire.pointee.message)
+    CValue.assign(&self.reason, wire.pointee.reason)
+    CValue.assign(&self.message, wire.pointee.message)
     self.leaderID = wire.pointee.leader_id
     self.leaderEpoch = wire.pointee.leader_epoch
     self.partitionEpoch = wire.pointee.partition_epoch
@@ -957,11 +987,13 @@ extension NewswireInternalV1.AllocateProducerIdsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AllocateProducerIdsRequest.self, newswire__internal__v1__allocate_producer_ids_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AllocateProducerIdsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AllocateProducerIdsRequest>) {
     self.brokerID = wire.pointee.broker_id
     self.brokerEpoch = wire.pointee.broker_epoch
   }
@@ -980,11 +1012,13 @@ extension NewswireInternalV1.AllocateProducerIdsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AllocateProducerIdsResponse.self, newswire__internal__v1__allocate_producer_ids_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AllocateProducerIdsResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AllocateProducerIdsResponse>) {
     self.firstProducerID = wire.pointee.first_producer_id
     self.count = wire.pointee.count
   }

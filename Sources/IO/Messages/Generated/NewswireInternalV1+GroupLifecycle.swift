@@ -146,17 +146,19 @@ extension NewswireInternalV1.RegisterGroupCoordinatorRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RegisterGroupCoordinatorRequest.self, newswire__internal__v1__register_group_coordinator_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RegisterGroupCoordinatorRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RegisterGroupCoordinatorRequest>) {
     self.nodeID = wire.pointee.node_id
-    self.incarnation = CValue.bytes(wire.pointee.incarnation)
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
-    self.listeners = CValue.messages(wire.pointee.listeners, wire.pointee.n_listeners)
-    self.rack = CValue.string(wire.pointee.rack)
-    self.softwareVersion = CValue.string(wire.pointee.software_version)
+    CValue.assign(&self.incarnation, wire.pointee.incarnation)
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
+    CValue.assign(&self.listeners, wire.pointee.listeners, wire.pointee.n_listeners)
+    CValue.assign(&self.rack, wire.pointee.rack)
+    CValue.assign(&self.softwareVersion, wire.pointee.software_version)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__RegisterGroupCoordinatorRequest>, in arena: Arena) {
@@ -177,13 +179,15 @@ extension NewswireInternalV1.RegisterGroupCoordinatorResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RegisterGroupCoordinatorResponse.self, newswire__internal__v1__register_group_coordinator_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RegisterGroupCoordinatorResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RegisterGroupCoordinatorResponse>) {
     self.nodeEpoch = wire.pointee.node_epoch
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.leaseMs = wire.pointee.lease_ms
     self.heartbeatIntervalMs = wire.pointee.heartbeat_interval_ms
   }
@@ -204,11 +208,13 @@ extension NewswireInternalV1.GroupCoordinatorHeartbeatRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupCoordinatorHeartbeatRequest.self, newswire__internal__v1__group_coordinator_heartbeat_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupCoordinatorHeartbeatRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupCoordinatorHeartbeatRequest>) {
     self.nodeID = wire.pointee.node_id
     self.nodeEpoch = wire.pointee.node_epoch
     self.metadataOffset = wire.pointee.metadata_offset
@@ -231,11 +237,13 @@ extension NewswireInternalV1.GroupCoordinatorHeartbeatResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupCoordinatorHeartbeatResponse.self, newswire__internal__v1__group_coordinator_heartbeat_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupCoordinatorHeartbeatResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupCoordinatorHeartbeatResponse>) {
     self.mayShutDown = wire.pointee.may_shut_down != 0
     self.leaseMs = wire.pointee.lease_ms
   }

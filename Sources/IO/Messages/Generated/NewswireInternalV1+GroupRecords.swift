@@ -287,12 +287,14 @@ extension NewswireInternalV1.GroupMetadataKey: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupMetadataKey.self, newswire__internal__v1__group_metadata_key__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupMetadataKey>) {
-    self.group = CValue.string(wire.pointee.group)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupMetadataKey>) {
+    CValue.assign(&self.group, wire.pointee.group)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__GroupMetadataKey>, in arena: Arena) {
@@ -308,14 +310,16 @@ extension NewswireInternalV1.GroupMetadataValue: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupMetadataValue.self, newswire__internal__v1__group_metadata_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupMetadataValue>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupMetadataValue>) {
     self.groupEpoch = wire.pointee.group_epoch
     self.assignmentEpoch = wire.pointee.assignment_epoch
-    self.assignor = CValue.string(wire.pointee.assignor)
+    CValue.assign(&self.assignor, wire.pointee.assignor)
     self.emptySinceMs = wire.pointee.empty_since_ms
   }
 
@@ -335,13 +339,15 @@ extension NewswireInternalV1.GroupMemberKey: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupMemberKey.self, newswire__internal__v1__group_member_key__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupMemberKey>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.memberID = CValue.string(wire.pointee.member_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupMemberKey>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.memberID, wire.pointee.member_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__GroupMemberKey>, in arena: Arena) {
@@ -358,17 +364,19 @@ extension NewswireInternalV1.MemberMetadataValue: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__MemberMetadataValue.self, newswire__internal__v1__member_metadata_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__MemberMetadataValue>) {
-    self.instanceID = CValue.string(wire.pointee.instance_id)
-    self.rack = CValue.string(wire.pointee.rack)
-    self.clientID = CValue.string(wire.pointee.client_id)
-    self.clientAddress = CValue.string(wire.pointee.client_address)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__MemberMetadataValue>) {
+    CValue.assign(&self.instanceID, wire.pointee.instance_id)
+    CValue.assign(&self.rack, wire.pointee.rack)
+    CValue.assign(&self.clientID, wire.pointee.client_id)
+    CValue.assign(&self.clientAddress, wire.pointee.client_address)
     self.topics = CValue.array(wire.pointee.topics, wire.pointee.n_topics) { CValue.string($0) }
-    self.assignor = CValue.string(wire.pointee.assignor)
+    CValue.assign(&self.assignor, wire.pointee.assignor)
     self.rebalanceTimeoutMs = wire.pointee.rebalance_timeout_ms
   }
 
@@ -391,12 +399,14 @@ extension NewswireInternalV1.AssignedPartitions: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AssignedPartitions.self, newswire__internal__v1__assigned_partitions__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AssignedPartitions>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AssignedPartitions>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partitions = CValue.numbers(wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
@@ -414,12 +424,14 @@ extension NewswireInternalV1.TargetAssignmentValue: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__TargetAssignmentValue.self, newswire__internal__v1__target_assignment_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__TargetAssignmentValue>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__TargetAssignmentValue>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__TargetAssignmentValue>, in arena: Arena) {
@@ -435,15 +447,17 @@ extension NewswireInternalV1.CurrentAssignmentValue: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__CurrentAssignmentValue.self, newswire__internal__v1__current_assignment_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__CurrentAssignmentValue>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__CurrentAssignmentValue>) {
     self.memberEpoch = wire.pointee.member_epoch
     self.previousMemberEpoch = wire.pointee.previous_member_epoch
-    self.assigned = CValue.messages(wire.pointee.assigned, wire.pointee.n_assigned)
-    self.pendingRevocation = CValue.messages(wire.pointee.pending_revocation, wire.pointee.n_pending_revocation)
+    CValue.assign(&self.assigned, wire.pointee.assigned, wire.pointee.n_assigned)
+    CValue.assign(&self.pendingRevocation, wire.pointee.pending_revocation, wire.pointee.n_pending_revocation)
     self.away = wire.pointee.away != 0
   }
 
@@ -464,13 +478,15 @@ extension NewswireInternalV1.OffsetCommitKey: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__OffsetCommitKey.self, newswire__internal__v1__offset_commit_key__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__OffsetCommitKey>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__OffsetCommitKey>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
   }
 
@@ -489,14 +505,16 @@ extension NewswireInternalV1.OffsetCommitValue: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__OffsetCommitValue.self, newswire__internal__v1__offset_commit_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__OffsetCommitValue>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__OffsetCommitValue>) {
     self.offset = wire.pointee.offset
-    if wire.pointee.leader_epoch_presence_case.rawValue == 2 { self.leaderEpoch = wire.pointee.leader_epoch }
-    self.metadata = CValue.string(wire.pointee.metadata)
+    self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 2 ? .some(wire.pointee.leader_epoch) : nil
+    CValue.assign(&self.metadata, wire.pointee.metadata)
     self.commitTimestampMs = wire.pointee.commit_timestamp_ms
   }
 
@@ -519,11 +537,13 @@ extension NewswireInternalV1.ShardFenceKey: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ShardFenceKey.self, newswire__internal__v1__shard_fence_key__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ShardFenceKey>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ShardFenceKey>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ShardFenceKey>, in arena: Arena) {
@@ -538,11 +558,13 @@ extension NewswireInternalV1.ShardFenceValue: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ShardFenceValue.self, newswire__internal__v1__shard_fence_value__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ShardFenceValue>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ShardFenceValue>) {
     self.shardEpoch = wire.pointee.shard_epoch
     self.groupCoordinatorID = wire.pointee.group_coordinator_id
   }

@@ -110,14 +110,16 @@ extension NewswireInternalV1.WatchMetadataRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__WatchMetadataRequest.self, newswire__internal__v1__watch_metadata_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__WatchMetadataRequest>) {
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__WatchMetadataRequest>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.nextOffset = wire.pointee.next_offset
-    self.lastRecord = CValue.bytes(wire.pointee.last_record)
+    CValue.assign(&self.lastRecord, wire.pointee.last_record)
     self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 
@@ -137,12 +139,14 @@ extension NewswireInternalV1.WatchMetadataResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__WatchMetadataResponse.self, newswire__internal__v1__watch_metadata_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__WatchMetadataResponse>) {
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__WatchMetadataResponse>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.snapshot = wire.pointee.snapshot != 0
     self.snapshotStart = wire.pointee.snapshot_start != 0
     self.snapshotEnd = wire.pointee.snapshot_end != 0
@@ -150,7 +154,7 @@ extension NewswireInternalV1.WatchMetadataResponse: WireMessage {
     self.records = CValue.array(wire.pointee.records, wire.pointee.n_records) { CValue.bytes($0) }
     self.committedOffset = wire.pointee.committed_offset
     self.term = wire.pointee.term
-    if wire.pointee.active_coordinator_presence_case.rawValue == 9 { self.activeCoordinatorID = wire.pointee.active_coordinator_id }
+    self.activeCoordinatorID = wire.pointee.active_coordinator_presence_case.rawValue == 9 ? .some(wire.pointee.active_coordinator_id) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__WatchMetadataResponse>, in arena: Arena) {

@@ -639,11 +639,13 @@ extension NewswireInternalV1.FeatureLevelRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__FeatureLevelRecord.self, newswire__internal__v1__feature_level_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__FeatureLevelRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__FeatureLevelRecord>) {
     self.level = wire.pointee.level
   }
 
@@ -660,13 +662,15 @@ extension NewswireInternalV1.ClusterCreatedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ClusterCreatedRecord.self, newswire__internal__v1__cluster_created_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ClusterCreatedRecord>) {
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
-    self.name = CValue.string(wire.pointee.name)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ClusterCreatedRecord>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
+    CValue.assign(&self.name, wire.pointee.name)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ClusterCreatedRecord>, in arena: Arena) {
@@ -683,17 +687,19 @@ extension NewswireInternalV1.NodeRegisteredRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__NodeRegisteredRecord.self, newswire__internal__v1__node_registered_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__NodeRegisteredRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__NodeRegisteredRecord>) {
     self.nodeID = wire.pointee.node_id
     self.nodeEpoch = wire.pointee.node_epoch
-    self.incarnation = CValue.bytes(wire.pointee.incarnation)
-    self.listeners = CValue.messages(wire.pointee.listeners, wire.pointee.n_listeners)
-    self.rack = CValue.string(wire.pointee.rack)
-    self.softwareVersion = CValue.string(wire.pointee.software_version)
+    CValue.assign(&self.incarnation, wire.pointee.incarnation)
+    CValue.assign(&self.listeners, wire.pointee.listeners, wire.pointee.n_listeners)
+    CValue.assign(&self.rack, wire.pointee.rack)
+    CValue.assign(&self.softwareVersion, wire.pointee.software_version)
     self.registeredTimestampMs = wire.pointee.registered_timestamp_ms
   }
 
@@ -716,20 +722,22 @@ extension NewswireInternalV1.BrokerRegisteredRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerRegisteredRecord.self, newswire__internal__v1__broker_registered_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerRegisteredRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerRegisteredRecord>) {
     self.brokerID = wire.pointee.broker_id
     self.brokerEpoch = wire.pointee.broker_epoch
-    self.incarnation = CValue.bytes(wire.pointee.incarnation)
-    self.listeners = CValue.messages(wire.pointee.listeners, wire.pointee.n_listeners)
-    self.rack = CValue.string(wire.pointee.rack)
+    CValue.assign(&self.incarnation, wire.pointee.incarnation)
+    CValue.assign(&self.listeners, wire.pointee.listeners, wire.pointee.n_listeners)
+    CValue.assign(&self.rack, wire.pointee.rack)
     self.folderIDs = CValue.array(wire.pointee.folder_ids, wire.pointee.n_folder_ids) { CValue.bytes($0) }
-    self.softwareVersion = CValue.string(wire.pointee.software_version)
+    CValue.assign(&self.softwareVersion, wire.pointee.software_version)
     self.registeredTimestampMs = wire.pointee.registered_timestamp_ms
-    self.absentFolders = CValue.messages(wire.pointee.absent_folders, wire.pointee.n_absent_folders)
+    CValue.assign(&self.absentFolders, wire.pointee.absent_folders, wire.pointee.n_absent_folders)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__BrokerRegisteredRecord>, in arena: Arena) {
@@ -753,14 +761,16 @@ extension NewswireInternalV1.AbsentFolder: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AbsentFolder.self, newswire__internal__v1__absent_folder__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AbsentFolder>) {
-    self.folderID = CValue.bytes(wire.pointee.folder_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AbsentFolder>) {
+    CValue.assign(&self.folderID, wire.pointee.folder_id)
     self.brokerEpoch = wire.pointee.broker_epoch
-    self.incarnation = CValue.bytes(wire.pointee.incarnation)
+    CValue.assign(&self.incarnation, wire.pointee.incarnation)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__AbsentFolder>, in arena: Arena) {
@@ -778,11 +788,13 @@ extension NewswireInternalV1.BrokerAvailabilityRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerAvailabilityRecord.self, newswire__internal__v1__broker_availability_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerAvailabilityRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerAvailabilityRecord>) {
     self.brokerID = wire.pointee.broker_id
     self.availability = .init(rawValue: Int32(bitPattern: wire.pointee.availability.rawValue))
   }
@@ -801,11 +813,13 @@ extension NewswireInternalV1.BrokerDrainRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerDrainRecord.self, newswire__internal__v1__broker_drain_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerDrainRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerDrainRecord>) {
     self.brokerID = wire.pointee.broker_id
     self.draining = wire.pointee.draining != 0
   }
@@ -824,11 +838,13 @@ extension NewswireInternalV1.BrokerRemovedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerRemovedRecord.self, newswire__internal__v1__broker_removed_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerRemovedRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerRemovedRecord>) {
     self.brokerID = wire.pointee.broker_id
   }
 
@@ -845,11 +861,13 @@ extension NewswireInternalV1.GroupCoordinatorLivenessRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupCoordinatorLivenessRecord.self, newswire__internal__v1__group_coordinator_liveness_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupCoordinatorLivenessRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupCoordinatorLivenessRecord>) {
     self.nodeID = wire.pointee.node_id
     self.live = wire.pointee.live != 0
   }
@@ -868,13 +886,15 @@ extension NewswireInternalV1.GroupShardOwnerRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__GroupShardOwnerRecord.self, newswire__internal__v1__group_shard_owner_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__GroupShardOwnerRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__GroupShardOwnerRecord>) {
     self.shard = wire.pointee.shard
-    if wire.pointee.owner_presence_case.rawValue == 2 { self.groupCoordinatorID = wire.pointee.group_coordinator_id }
+    self.groupCoordinatorID = wire.pointee.owner_presence_case.rawValue == 2 ? .some(wire.pointee.group_coordinator_id) : nil
     self.nodeEpoch = wire.pointee.node_epoch
     self.shardEpoch = wire.pointee.shard_epoch
   }
@@ -898,13 +918,15 @@ extension NewswireInternalV1.ConfigurationOverride: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ConfigurationOverride.self, newswire__internal__v1__configuration_override__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ConfigurationOverride>) {
-    self.key = CValue.string(wire.pointee.key)
-    self.value = CValue.string(wire.pointee.value)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ConfigurationOverride>) {
+    CValue.assign(&self.key, wire.pointee.key)
+    CValue.assign(&self.value, wire.pointee.value)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ConfigurationOverride>, in arena: Arena) {
@@ -921,14 +943,16 @@ extension NewswireInternalV1.TopicCreatedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__TopicCreatedRecord.self, newswire__internal__v1__topic_created_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__TopicCreatedRecord>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    self.name = CValue.string(wire.pointee.name)
-    self.overrides = CValue.messages(wire.pointee.overrides, wire.pointee.n_overrides)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__TopicCreatedRecord>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    CValue.assign(&self.name, wire.pointee.name)
+    CValue.assign(&self.overrides, wire.pointee.overrides, wire.pointee.n_overrides)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__TopicCreatedRecord>, in arena: Arena) {
@@ -946,12 +970,14 @@ extension NewswireInternalV1.TopicDeletedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__TopicDeletedRecord.self, newswire__internal__v1__topic_deleted_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__TopicDeletedRecord>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__TopicDeletedRecord>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__TopicDeletedRecord>, in arena: Arena) {
@@ -967,13 +993,15 @@ extension NewswireInternalV1.TopicConfigurationRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__TopicConfigurationRecord.self, newswire__internal__v1__topic_configuration_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__TopicConfigurationRecord>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    self.overrides = CValue.messages(wire.pointee.overrides, wire.pointee.n_overrides)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__TopicConfigurationRecord>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    CValue.assign(&self.overrides, wire.pointee.overrides, wire.pointee.n_overrides)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__TopicConfigurationRecord>, in arena: Arena) {
@@ -990,13 +1018,15 @@ extension NewswireInternalV1.ReplicaPlacement: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ReplicaPlacement.self, newswire__internal__v1__replica_placement__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ReplicaPlacement>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ReplicaPlacement>) {
     self.brokerID = wire.pointee.broker_id
-    self.folderID = CValue.bytes(wire.pointee.folder_id)
+    CValue.assign(&self.folderID, wire.pointee.folder_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ReplicaPlacement>, in arena: Arena) {
@@ -1013,22 +1043,24 @@ extension NewswireInternalV1.PartitionRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__PartitionRecord.self, newswire__internal__v1__partition_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__PartitionRecord>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__PartitionRecord>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    if wire.pointee.leader_presence_case.rawValue == 3 { self.leaderID = wire.pointee.leader_id }
+    self.leaderID = wire.pointee.leader_presence_case.rawValue == 3 ? .some(wire.pointee.leader_id) : nil
     self.leaderEpoch = wire.pointee.leader_epoch
     self.partitionEpoch = wire.pointee.partition_epoch
-    self.replicas = CValue.messages(wire.pointee.replicas, wire.pointee.n_replicas)
+    CValue.assign(&self.replicas, wire.pointee.replicas, wire.pointee.n_replicas)
     self.inSyncReplicas = CValue.numbers(wire.pointee.in_sync_replicas, wire.pointee.n_in_sync_replicas)
     self.eligibleLeaders = CValue.numbers(wire.pointee.eligible_leaders, wire.pointee.n_eligible_leaders)
     self.targetReplicas = CValue.numbers(wire.pointee.target_replicas, wire.pointee.n_target_replicas)
     self.addingReplicas = CValue.numbers(wire.pointee.adding_replicas, wire.pointee.n_adding_replicas)
-    self.damagedReplicas = CValue.messages(wire.pointee.damaged_replicas, wire.pointee.n_damaged_replicas)
+    CValue.assign(&self.damagedReplicas, wire.pointee.damaged_replicas, wire.pointee.n_damaged_replicas)
     self.inDoubt = wire.pointee.in_doubt != 0
   }
 
@@ -1059,11 +1091,13 @@ extension NewswireInternalV1.DamagedReplica: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__DamagedReplica.self, newswire__internal__v1__damaged_replica__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__DamagedReplica>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__DamagedReplica>) {
     self.brokerID = wire.pointee.broker_id
     self.lastEpoch = wire.pointee.last_epoch
     self.endOffset = wire.pointee.end_offset
@@ -1086,11 +1120,13 @@ extension NewswireInternalV1.BrokerFoldersRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__BrokerFoldersRecord.self, newswire__internal__v1__broker_folders_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__BrokerFoldersRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__BrokerFoldersRecord>) {
     self.brokerID = wire.pointee.broker_id
     self.failedFolderIDs = CValue.array(wire.pointee.failed_folder_ids, wire.pointee.n_failed_folder_ids) { CValue.bytes($0) }
     self.fullFolderIDs = CValue.array(wire.pointee.full_folder_ids, wire.pointee.n_full_folder_ids) { CValue.bytes($0) }
@@ -1111,11 +1147,13 @@ extension NewswireInternalV1.ProducerIdsAllocatedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ProducerIdsAllocatedRecord.self, newswire__internal__v1__producer_ids_allocated_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ProducerIdsAllocatedRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ProducerIdsAllocatedRecord>) {
     self.nextProducerID = wire.pointee.next_producer_id
   }
 
@@ -1132,12 +1170,14 @@ extension NewswireInternalV1.TopicSyncedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__TopicSyncedRecord.self, newswire__internal__v1__topic_synced_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__TopicSyncedRecord>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__TopicSyncedRecord>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.sinceOffset = wire.pointee.since_offset
   }
 
@@ -1155,11 +1195,13 @@ extension NewswireInternalV1.RecoveryBegunRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RecoveryBegunRecord.self, newswire__internal__v1__recovery_begun_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RecoveryBegunRecord>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RecoveryBegunRecord>) {
     self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 
@@ -1176,13 +1218,15 @@ extension NewswireInternalV1.RememberedTopic: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RememberedTopic.self, newswire__internal__v1__remembered_topic__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RememberedTopic>) {
-    self.name = CValue.string(wire.pointee.name)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RememberedTopic>) {
+    CValue.assign(&self.name, wire.pointee.name)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__RememberedTopic>, in arena: Arena) {
@@ -1199,13 +1243,15 @@ extension NewswireInternalV1.RequestRememberedRecord: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__RequestRememberedRecord.self, newswire__internal__v1__request_remembered_record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__RequestRememberedRecord>) {
-    self.requestID = CValue.string(wire.pointee.request_id)
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__RequestRememberedRecord>) {
+    CValue.assign(&self.requestID, wire.pointee.request_id)
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__RequestRememberedRecord>, in arena: Arena) {

@@ -262,13 +262,15 @@ extension NewswireInternalV1.Voter: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__Voter.self, newswire__internal__v1__voter__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__Voter>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__Voter>) {
     self.coordinatorID = wire.pointee.coordinator_id
-    self.folderID = CValue.bytes(wire.pointee.folder_id)
+    CValue.assign(&self.folderID, wire.pointee.folder_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__Voter>, in arena: Arena) {
@@ -285,14 +287,16 @@ extension NewswireInternalV1.VoteRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__VoteRequest.self, newswire__internal__v1__vote_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__VoteRequest>) {
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__VoteRequest>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.term = wire.pointee.term
-    if let message = wire.pointee.candidate { self.candidate = .init(wire: message) }
+    self.candidate = wire.pointee.candidate.map { .init(wire: $0) }
     self.lastLogIndex = wire.pointee.last_log_index
     self.lastLogTerm = wire.pointee.last_log_term
     self.preVote = wire.pointee.pre_vote != 0
@@ -316,11 +320,13 @@ extension NewswireInternalV1.VoteResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__VoteResponse.self, newswire__internal__v1__vote_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__VoteResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__VoteResponse>) {
     self.term = wire.pointee.term
     self.granted = wire.pointee.granted != 0
   }
@@ -339,13 +345,15 @@ extension NewswireInternalV1.QuorumEntry: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__QuorumEntry.self, newswire__internal__v1__quorum_entry__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__QuorumEntry>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__QuorumEntry>) {
     self.term = wire.pointee.term
-    self.data = CValue.bytes(wire.pointee.data)
+    CValue.assign(&self.data, wire.pointee.data)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__QuorumEntry>, in arena: Arena) {
@@ -362,18 +370,20 @@ extension NewswireInternalV1.AppendRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AppendRequest.self, newswire__internal__v1__append_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AppendRequest>) {
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AppendRequest>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.term = wire.pointee.term
     self.leaderID = wire.pointee.leader_id
     self.previousIndex = wire.pointee.previous_index
     self.previousTerm = wire.pointee.previous_term
     self.commitIndex = wire.pointee.commit_index
-    self.entries = CValue.messages(wire.pointee.entries, wire.pointee.n_entries)
+    CValue.assign(&self.entries, wire.pointee.entries, wire.pointee.n_entries)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__AppendRequest>, in arena: Arena) {
@@ -395,11 +405,13 @@ extension NewswireInternalV1.AppendResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__AppendResponse.self, newswire__internal__v1__append_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__AppendResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__AppendResponse>) {
     self.term = wire.pointee.term
     self.success = wire.pointee.success != 0
     self.matchIndex = wire.pointee.match_index
@@ -420,17 +432,19 @@ extension NewswireInternalV1.InstallSnapshotRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__InstallSnapshotRequest.self, newswire__internal__v1__install_snapshot_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__InstallSnapshotRequest>) {
-    self.clusterID = CValue.bytes(wire.pointee.cluster_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__InstallSnapshotRequest>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.term = wire.pointee.term
     self.leaderID = wire.pointee.leader_id
     self.lastIndex = wire.pointee.last_index
     self.lastTerm = wire.pointee.last_term
-    self.voters = CValue.messages(wire.pointee.voters, wire.pointee.n_voters)
+    CValue.assign(&self.voters, wire.pointee.voters, wire.pointee.n_voters)
     self.position = wire.pointee.position
     self.done = wire.pointee.done != 0
   }
@@ -460,11 +474,13 @@ extension NewswireInternalV1.InstallSnapshotResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__InstallSnapshotResponse.self, newswire__internal__v1__install_snapshot_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__InstallSnapshotResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__InstallSnapshotResponse>) {
     self.term = wire.pointee.term
     self.success = wire.pointee.success != 0
   }

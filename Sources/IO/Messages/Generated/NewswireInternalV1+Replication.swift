@@ -193,14 +193,16 @@ extension NewswireInternalV1.ReplicateRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ReplicateRequest.self, newswire__internal__v1__replicate_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ReplicateRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ReplicateRequest>) {
     self.brokerID = wire.pointee.broker_id
     self.brokerEpoch = wire.pointee.broker_epoch
-    self.positions = CValue.messages(wire.pointee.positions, wire.pointee.n_positions)
+    CValue.assign(&self.positions, wire.pointee.positions, wire.pointee.n_positions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ReplicateRequest>, in arena: Arena) {
@@ -218,16 +220,18 @@ extension NewswireInternalV1.ReplicaPosition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ReplicaPosition.self, newswire__internal__v1__replica_position__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ReplicaPosition>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ReplicaPosition>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.leaderEpoch = wire.pointee.leader_epoch
     self.logEndOffset = wire.pointee.log_end_offset
-    if wire.pointee.last_epoch_presence_case.rawValue == 5 { self.lastEpoch = wire.pointee.last_epoch }
+    self.lastEpoch = wire.pointee.last_epoch_presence_case.rawValue == 5 ? .some(wire.pointee.last_epoch) : nil
     self.heldOffset = wire.pointee.held_offset
     self.logStartOffset = wire.pointee.log_start_offset
     self.creditBytes = wire.pointee.credit_bytes
@@ -260,26 +264,28 @@ extension NewswireInternalV1.ReplicateResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__Internal__V1__ReplicateResponse.self, newswire__internal__v1__replicate_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__Internal__V1__ReplicateResponse>) {
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__ReplicateResponse>) {
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.leaderEpoch = wire.pointee.leader_epoch
     self.highWatermark = wire.pointee.high_watermark
     self.logStartOffset = wire.pointee.log_start_offset
     self.logEndOffset = wire.pointee.log_end_offset
-    if wire.pointee.truncation_presence_case.rawValue == 7 { self.truncateToOffset = wire.pointee.truncate_to_offset }
+    self.truncateToOffset = wire.pointee.truncation_presence_case.rawValue == 7 ? .some(wire.pointee.truncate_to_offset) : nil
     self.truncateToEpoch = wire.pointee.truncate_to_epoch
-    self.reason = CValue.string(wire.pointee.reason)
+    CValue.assign(&self.reason, wire.pointee.reason)
     self.baseOffset = wire.pointee.base_offset
-    if let message = wire.pointee.asked { self.asked = .init(wire: message) }
-    if wire.pointee.beginning_presence_case.rawValue == 12 { self.beginAtOffset = wire.pointee.begin_at_offset }
-    self.reasonText = CValue.string(wire.pointee.reason_text)
-    self.producers = CValue.bytes(wire.pointee.producers)
-    if wire.pointee.damage_presence_case.rawValue == 15 { self.damagedBatchEpoch = wire.pointee.damaged_batch_epoch }
+    self.asked = wire.pointee.asked.map { .init(wire: $0) }
+    self.beginAtOffset = wire.pointee.beginning_presence_case.rawValue == 12 ? .some(wire.pointee.begin_at_offset) : nil
+    CValue.assign(&self.reasonText, wire.pointee.reason_text)
+    CValue.assign(&self.producers, wire.pointee.producers)
+    self.damagedBatchEpoch = wire.pointee.damage_presence_case.rawValue == 15 ? .some(wire.pointee.damaged_batch_epoch) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ReplicateResponse>, in arena: Arena) {

@@ -102,7 +102,7 @@ extension NewswireV1 {
     /// Nil if it is not there.
     public var writerEpoch: Int64? = nil
     /// The records, at most 100,000. Each must fit into the topic's `max.message.bytes` (default 1,048,588, as in Kafka)
-    /// as a batch of its own.
+    /// as a batch of its own. Small Produce calls that arrive together may share a batch in the log.
     public var records: [NewswireV1.Record] = []
     /// In ProduceStream: treat this request like a Produce call of its own. It neither waits for other requests nor holds
     /// them up, and is answered as soon as possible. So many producers can share one call. Records with a
@@ -1161,11 +1161,13 @@ extension NewswireV1.ProducerState: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ProducerState.self, newswire__v1__producer_state__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ProducerState>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ProducerState>) {
     self.producerID = wire.pointee.producer_id
     self.producerEpoch = wire.pointee.producer_epoch
     self.baseSequence = wire.pointee.base_sequence
@@ -1186,22 +1188,24 @@ extension NewswireV1.ProduceRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ProduceRequest.self, newswire__v1__produce_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ProduceRequest>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    if wire.pointee.partition_presence_case.rawValue == 3 { self.partition = wire.pointee.partition }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ProduceRequest>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    self.partition = wire.pointee.partition_presence_case.rawValue == 3 ? .some(wire.pointee.partition) : nil
     self.acks = .init(rawValue: Int32(bitPattern: wire.pointee.acks.rawValue))
-    if let message = wire.pointee.producer { self.producer = .init(wire: message) }
-    if let message = wire.pointee.timeout { self.timeout = .init(wire: message) }
+    self.producer = wire.pointee.producer.map { .init(wire: $0) }
+    self.timeout = wire.pointee.timeout.map { .init(wire: $0) }
     self.correlationID = wire.pointee.correlation_id
-    self.transactionalID = CValue.string(wire.pointee.transactional_id)
-    if wire.pointee.leader_epoch_presence_case.rawValue == 9 { self.leaderEpoch = wire.pointee.leader_epoch }
-    if wire.pointee.writer_epoch_presence_case.rawValue == 10 { self.writerEpoch = wire.pointee.writer_epoch }
-    self.records = CValue.messages(wire.pointee.records, wire.pointee.n_records)
+    CValue.assign(&self.transactionalID, wire.pointee.transactional_id)
+    self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 9 ? .some(wire.pointee.leader_epoch) : nil
+    self.writerEpoch = wire.pointee.writer_epoch_presence_case.rawValue == 10 ? .some(wire.pointee.writer_epoch) : nil
+    CValue.assign(&self.records, wire.pointee.records, wire.pointee.n_records)
     self.unordered = wire.pointee.unordered != 0
   }
 
@@ -1243,16 +1247,18 @@ extension NewswireV1.ProduceResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ProduceResponse.self, newswire__v1__produce_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ProduceResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ProduceResponse>) {
     self.correlationID = wire.pointee.correlation_id
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ProduceResponse>, in arena: Arena) {
@@ -1272,11 +1278,13 @@ extension NewswireV1.ProducedPartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ProducedPartition.self, newswire__v1__produced_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ProducedPartition>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ProducedPartition>) {
     self.partition = wire.pointee.partition
     self.baseOffset = wire.pointee.base_offset
     self.recordCount = wire.pointee.record_count
@@ -1287,7 +1295,7 @@ extension NewswireV1.ProducedPartition: WireMessage {
     self.replicasSynced = wire.pointee.replicas_synced
     self.logStartOffset = wire.pointee.log_start_offset
     self.duplicate = wire.pointee.duplicate != 0
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ProducedPartition>, in arena: Arena) {
@@ -1313,17 +1321,19 @@ extension NewswireV1.ConsumeRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ConsumeRequest.self, newswire__v1__consume_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ConsumeRequest>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ConsumeRequest>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
     self.form = .init(rawValue: Int32(bitPattern: wire.pointee.form.rawValue))
     self.untilEnd = wire.pointee.until_end != 0
     self.maxBytes = wire.pointee.max_bytes
     self.isolationLevel = .init(rawValue: Int32(bitPattern: wire.pointee.isolation_level.rawValue))
-    self.rack = CValue.string(wire.pointee.rack)
+    CValue.assign(&self.rack, wire.pointee.rack)
     self.checked = wire.pointee.checked != 0
   }
 
@@ -1346,22 +1356,24 @@ extension NewswireV1.ConsumePartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ConsumePartition.self, newswire__v1__consume_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ConsumePartition>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    if wire.pointee.partition_presence_case.rawValue == 3 { self.partition = wire.pointee.partition }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ConsumePartition>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    self.partition = wire.pointee.partition_presence_case.rawValue == 3 ? .some(wire.pointee.partition) : nil
     switch wire.pointee.start_case.rawValue {
     case 4: self.start = .offset(wire.pointee.offset)
     case 5: self.start = .timestampMs(wire.pointee.timestamp_ms)
     case 6: self.start = .beginning(wire.pointee.beginning != 0)
     case 7: self.start = .end(wire.pointee.end != 0)
-    default: break
+    default: self.start = nil
     }
-    if wire.pointee.leader_epoch_presence_case.rawValue == 8 { self.leaderEpoch = wire.pointee.leader_epoch }
+    self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 8 ? .some(wire.pointee.leader_epoch) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ConsumePartition>, in arena: Arena) {
@@ -1401,13 +1413,15 @@ extension NewswireV1.ConsumeResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ConsumeResponse.self, newswire__v1__consume_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ConsumeResponse>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ConsumeResponse>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.highWatermark = wire.pointee.high_watermark
     self.logStartOffset = wire.pointee.log_start_offset
@@ -1416,8 +1430,8 @@ extension NewswireV1.ConsumeResponse: WireMessage {
     self.leaderEpoch = wire.pointee.leader_epoch
     self.caughtUp = wire.pointee.caught_up != 0
     self.end = wire.pointee.end != 0
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
-    self.records = CValue.messages(wire.pointee.records, wire.pointee.n_records)
+    self.error = wire.pointee.error.map { .init(wire: $0) }
+    CValue.assign(&self.records, wire.pointee.records, wire.pointee.n_records)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ConsumeResponse>, in arena: Arena) {
@@ -1449,18 +1463,20 @@ extension NewswireV1.FetchRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__FetchRequest.self, newswire__v1__fetch_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__FetchRequest>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__FetchRequest>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
     self.form = .init(rawValue: Int32(bitPattern: wire.pointee.form.rawValue))
-    if let message = wire.pointee.max_wait { self.maxWait = .init(wire: message) }
+    self.maxWait = wire.pointee.max_wait.map { .init(wire: $0) }
     self.minBytes = wire.pointee.min_bytes
     self.maxBytes = wire.pointee.max_bytes
     self.isolationLevel = .init(rawValue: Int32(bitPattern: wire.pointee.isolation_level.rawValue))
-    self.rack = CValue.string(wire.pointee.rack)
+    CValue.assign(&self.rack, wire.pointee.rack)
     self.checked = wire.pointee.checked != 0
   }
 
@@ -1484,17 +1500,19 @@ extension NewswireV1.FetchPartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__FetchPartition.self, newswire__v1__fetch_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__FetchPartition>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__FetchPartition>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.offset = wire.pointee.offset
     self.maxBytes = wire.pointee.max_bytes
-    if wire.pointee.leader_epoch_presence_case.rawValue == 6 { self.leaderEpoch = wire.pointee.leader_epoch }
+    self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 6 ? .some(wire.pointee.leader_epoch) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__FetchPartition>, in arena: Arena) {
@@ -1518,12 +1536,14 @@ extension NewswireV1.FetchResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__FetchResponse.self, newswire__v1__fetch_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__FetchResponse>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__FetchResponse>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__FetchResponse>, in arena: Arena) {
@@ -1544,22 +1564,24 @@ extension NewswireV1.FetchedPartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__FetchedPartition.self, newswire__v1__fetched_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__FetchedPartition>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__FetchedPartition>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.highWatermark = wire.pointee.high_watermark
     self.logStartOffset = wire.pointee.log_start_offset
     self.lastStableOffset = wire.pointee.last_stable_offset
     self.nextOffset = wire.pointee.next_offset
     self.leaderEpoch = wire.pointee.leader_epoch
-    self.records = CValue.messages(wire.pointee.records, wire.pointee.n_records)
+    CValue.assign(&self.records, wire.pointee.records, wire.pointee.n_records)
     self.batchesBytes = wire.pointee.batches_bytes
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__FetchedPartition>, in arena: Arena) {
@@ -1585,12 +1607,14 @@ extension NewswireV1.ListOffsetsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ListOffsetsRequest.self, newswire__v1__list_offsets_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ListOffsetsRequest>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ListOffsetsRequest>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
     self.isolationLevel = .init(rawValue: Int32(bitPattern: wire.pointee.isolation_level.rawValue))
   }
 
@@ -1608,20 +1632,22 @@ extension NewswireV1.ListOffsetsPartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ListOffsetsPartition.self, newswire__v1__list_offsets_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ListOffsetsPartition>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ListOffsetsPartition>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     switch wire.pointee.at_case.rawValue {
     case 4: self.at = .earliest(wire.pointee.earliest != 0)
     case 5: self.at = .latest(wire.pointee.latest != 0)
     case 6: self.at = .timestampMs(wire.pointee.timestamp_ms)
     case 7: self.at = .maxTimestamp(wire.pointee.max_timestamp != 0)
-    default: break
+    default: self.at = nil
     }
   }
 
@@ -1655,12 +1681,14 @@ extension NewswireV1.ListOffsetsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ListOffsetsResponse.self, newswire__v1__list_offsets_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ListOffsetsResponse>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ListOffsetsResponse>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListOffsetsResponse>, in arena: Arena) {
@@ -1676,18 +1704,20 @@ extension NewswireV1.ListedOffset: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ListedOffset.self, newswire__v1__listed_offset__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ListedOffset>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ListedOffset>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    if wire.pointee.offset_presence_case.rawValue == 4 { self.offset = wire.pointee.offset }
+    self.offset = wire.pointee.offset_presence_case.rawValue == 4 ? .some(wire.pointee.offset) : nil
     self.timestampMs = wire.pointee.timestamp_ms
     self.leaderEpoch = wire.pointee.leader_epoch
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListedOffset>, in arena: Arena) {
@@ -1712,12 +1742,14 @@ extension NewswireV1.AllocateProducerRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__AllocateProducerRequest.self, newswire__v1__allocate_producer_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__AllocateProducerRequest>) {
-    self.transactionalID = CValue.string(wire.pointee.transactional_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__AllocateProducerRequest>) {
+    CValue.assign(&self.transactionalID, wire.pointee.transactional_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__AllocateProducerRequest>, in arena: Arena) {
@@ -1733,11 +1765,13 @@ extension NewswireV1.AllocateProducerResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__AllocateProducerResponse.self, newswire__v1__allocate_producer_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__AllocateProducerResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__AllocateProducerResponse>) {
     self.producerID = wire.pointee.producer_id
     self.producerEpoch = wire.pointee.producer_epoch
   }
@@ -1756,12 +1790,14 @@ extension NewswireV1.DeleteRecordsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteRecordsRequest.self, newswire__v1__delete_records_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteRecordsRequest>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteRecordsRequest>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeleteRecordsRequest>, in arena: Arena) {
@@ -1777,18 +1813,20 @@ extension NewswireV1.DeleteRecordsPartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteRecordsPartition.self, newswire__v1__delete_records_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteRecordsPartition>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteRecordsPartition>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     switch wire.pointee.before_case.rawValue {
     case 4: self.before = .beforeOffset(wire.pointee.before_offset)
     case 5: self.before = .everything(wire.pointee.everything != 0)
-    default: break
+    default: self.before = nil
     }
   }
 
@@ -1816,12 +1854,14 @@ extension NewswireV1.DeleteRecordsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteRecordsResponse.self, newswire__v1__delete_records_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteRecordsResponse>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteRecordsResponse>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeleteRecordsResponse>, in arena: Arena) {
@@ -1837,16 +1877,18 @@ extension NewswireV1.DeletedRecords: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeletedRecords.self, newswire__v1__deleted_records__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeletedRecords>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeletedRecords>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.logStartOffset = wire.pointee.log_start_offset
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeletedRecords>, in arena: Arena) {
@@ -1866,16 +1908,18 @@ extension NewswireV1.DescribeLogsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeLogsRequest.self, newswire__v1__describe_logs_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeLogsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeLogsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.includeSegments = wire.pointee.include_segments != 0
     self.pageSize = wire.pointee.page_size
-    self.pageToken = CValue.string(wire.pointee.page_token)
-    if let message = wire.pointee.checksum { self.checksum = .init(wire: message) }
+    CValue.assign(&self.pageToken, wire.pointee.page_token)
+    self.checksum = wire.pointee.checksum.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeLogsRequest>, in arena: Arena) {
@@ -1895,11 +1939,13 @@ extension NewswireV1.ChecksumRange: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ChecksumRange.self, newswire__v1__checksum_range__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ChecksumRange>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ChecksumRange>) {
     self.startOffset = wire.pointee.start_offset
     self.endOffset = wire.pointee.end_offset
     self.bytesMax = wire.pointee.bytes_max
@@ -1920,15 +1966,17 @@ extension NewswireV1.DescribeLogsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeLogsResponse.self, newswire__v1__describe_logs_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeLogsResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeLogsResponse>) {
     self.brokerID = wire.pointee.broker_id
-    self.folders = CValue.messages(wire.pointee.folders, wire.pointee.n_folders)
-    self.logs = CValue.messages(wire.pointee.logs, wire.pointee.n_logs)
-    self.nextPageToken = CValue.string(wire.pointee.next_page_token)
+    CValue.assign(&self.folders, wire.pointee.folders, wire.pointee.n_folders)
+    CValue.assign(&self.logs, wire.pointee.logs, wire.pointee.n_logs)
+    CValue.assign(&self.nextPageToken, wire.pointee.next_page_token)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeLogsResponse>, in arena: Arena) {
@@ -1947,16 +1995,18 @@ extension NewswireV1.LogFolder: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__LogFolder.self, newswire__v1__log_folder__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__LogFolder>) {
-    self.folderID = CValue.bytes(wire.pointee.folder_id)
-    self.path = CValue.string(wire.pointee.path)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__LogFolder>) {
+    CValue.assign(&self.folderID, wire.pointee.folder_id)
+    CValue.assign(&self.path, wire.pointee.path)
     self.totalBytes = wire.pointee.total_bytes
     self.freeBytes = wire.pointee.free_bytes
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__LogFolder>, in arena: Arena) {
@@ -1976,15 +2026,17 @@ extension NewswireV1.LogDescription: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__LogDescription.self, newswire__v1__log_description__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__LogDescription>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__LogDescription>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    self.folderID = CValue.bytes(wire.pointee.folder_id)
+    CValue.assign(&self.folderID, wire.pointee.folder_id)
     self.leader = wire.pointee.leader != 0
     self.leaderEpoch = wire.pointee.leader_epoch
     self.sizeBytes = wire.pointee.size_bytes
@@ -1993,12 +2045,12 @@ extension NewswireV1.LogDescription: WireMessage {
     self.highWatermark = wire.pointee.high_watermark
     self.syncedOffset = wire.pointee.synced_offset
     self.segmentCount = wire.pointee.segment_count
-    self.segments = CValue.messages(wire.pointee.segments, wire.pointee.n_segments)
+    CValue.assign(&self.segments, wire.pointee.segments, wire.pointee.n_segments)
     self.lastEpoch = wire.pointee.last_epoch
-    if let message = wire.pointee.checksum { self.checksum = .init(wire: message) }
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
-    if let message = wire.pointee.compaction { self.compaction = .init(wire: message) }
-    if let message = wire.pointee.scrub { self.scrub = .init(wire: message) }
+    self.checksum = wire.pointee.checksum.map { .init(wire: $0) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
+    self.compaction = wire.pointee.compaction.map { .init(wire: $0) }
+    self.scrub = wire.pointee.scrub.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__LogDescription>, in arena: Arena) {
@@ -2031,16 +2083,18 @@ extension NewswireV1.LogChecksum: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__LogChecksum.self, newswire__v1__log_checksum__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__LogChecksum>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__LogChecksum>) {
     self.startOffset = wire.pointee.start_offset
     self.endOffset = wire.pointee.end_offset
     self.sizeBytes = wire.pointee.size_bytes
     self.crc32c = wire.pointee.crc32c
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__LogChecksum>, in arena: Arena) {
@@ -2060,11 +2114,13 @@ extension NewswireV1.SegmentDescription: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__SegmentDescription.self, newswire__v1__segment_description__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__SegmentDescription>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__SegmentDescription>) {
     self.baseOffset = wire.pointee.base_offset
     self.endOffset = wire.pointee.end_offset
     self.sizeBytes = wire.pointee.size_bytes

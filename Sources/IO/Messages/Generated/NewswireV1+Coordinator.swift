@@ -808,14 +808,16 @@ extension NewswireV1.CreateTopicsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CreateTopicsRequest.self, newswire__v1__create_topics_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CreateTopicsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CreateTopicsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CreateTopicsRequest>, in arena: Arena) {
@@ -833,15 +835,17 @@ extension NewswireV1.NewTopic: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__NewTopic.self, newswire__v1__new_topic__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__NewTopic>) {
-    self.name = CValue.string(wire.pointee.name)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__NewTopic>) {
+    CValue.assign(&self.name, wire.pointee.name)
     self.partitions = wire.pointee.partitions
     self.replicationFactor = wire.pointee.replication_factor
-    self.assignments = CValue.messages(wire.pointee.assignments, wire.pointee.n_assignments)
+    CValue.assign(&self.assignments, wire.pointee.assignments, wire.pointee.n_assignments)
     self.configs = CValue.dictionary(wire.pointee.configs, wire.pointee.n_configs) {
       (CValue.string($0.pointee.key), CValue.string($0.pointee.value))
     }
@@ -868,11 +872,13 @@ extension NewswireV1.ReplicaAssignment: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ReplicaAssignment.self, newswire__v1__replica_assignment__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ReplicaAssignment>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ReplicaAssignment>) {
     self.partition = wire.pointee.partition
     self.replicas = CValue.numbers(wire.pointee.replicas, wire.pointee.n_replicas)
   }
@@ -891,12 +897,14 @@ extension NewswireV1.CreateTopicsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CreateTopicsResponse.self, newswire__v1__create_topics_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CreateTopicsResponse>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CreateTopicsResponse>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CreateTopicsResponse>, in arena: Arena) {
@@ -912,16 +920,18 @@ extension NewswireV1.CreatedTopic: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CreatedTopic.self, newswire__v1__created_topic__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CreatedTopic>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CreatedTopic>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partitions = wire.pointee.partitions
     self.replicationFactor = wire.pointee.replication_factor
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CreatedTopic>, in arena: Arena) {
@@ -941,14 +951,16 @@ extension NewswireV1.DeleteTopicsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteTopicsRequest.self, newswire__v1__delete_topics_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteTopicsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteTopicsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeleteTopicsRequest>, in arena: Arena) {
@@ -966,12 +978,14 @@ extension NewswireV1.DeleteTopicsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteTopicsResponse.self, newswire__v1__delete_topics_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteTopicsResponse>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteTopicsResponse>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeleteTopicsResponse>, in arena: Arena) {
@@ -987,14 +1001,16 @@ extension NewswireV1.DeletedTopic: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeletedTopic.self, newswire__v1__deleted_topic__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeletedTopic>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeletedTopic>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeletedTopic>, in arena: Arena) {
@@ -1012,14 +1028,16 @@ extension NewswireV1.AlterTopicsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__AlterTopicsRequest.self, newswire__v1__alter_topics_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__AlterTopicsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__AlterTopicsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__AlterTopicsRequest>, in arena: Arena) {
@@ -1037,19 +1055,21 @@ extension NewswireV1.TopicAlteration: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__TopicAlteration.self, newswire__v1__topic_alteration__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__TopicAlteration>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__TopicAlteration>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.setConfigs = CValue.dictionary(wire.pointee.set_configs, wire.pointee.n_set_configs) {
       (CValue.string($0.pointee.key), CValue.string($0.pointee.value))
     }
     self.resetConfigs = CValue.array(wire.pointee.reset_configs, wire.pointee.n_reset_configs) { CValue.string($0) }
     self.partitions = wire.pointee.partitions
-    self.assignments = CValue.messages(wire.pointee.assignments, wire.pointee.n_assignments)
+    CValue.assign(&self.assignments, wire.pointee.assignments, wire.pointee.n_assignments)
     self.replicationFactor = wire.pointee.replication_factor
   }
 
@@ -1076,12 +1096,14 @@ extension NewswireV1.AlterTopicsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__AlterTopicsResponse.self, newswire__v1__alter_topics_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__AlterTopicsResponse>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__AlterTopicsResponse>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__AlterTopicsResponse>, in arena: Arena) {
@@ -1097,15 +1119,17 @@ extension NewswireV1.AlteredTopic: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__AlteredTopic.self, newswire__v1__altered_topic__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__AlteredTopic>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__AlteredTopic>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partitions = wire.pointee.partitions
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__AlteredTopic>, in arena: Arena) {
@@ -1124,12 +1148,14 @@ extension NewswireV1.DescribeConfigsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeConfigsRequest.self, newswire__v1__describe_configs_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeConfigsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeConfigsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.keys = CValue.array(wire.pointee.keys, wire.pointee.n_keys) { CValue.string($0) }
   }
 
@@ -1147,12 +1173,14 @@ extension NewswireV1.DescribeConfigsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeConfigsResponse.self, newswire__v1__describe_configs_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeConfigsResponse>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeConfigsResponse>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeConfigsResponse>, in arena: Arena) {
@@ -1168,15 +1196,17 @@ extension NewswireV1.TopicConfigs: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__TopicConfigs.self, newswire__v1__topic_configs__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__TopicConfigs>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
-    self.configs = CValue.messages(wire.pointee.configs, wire.pointee.n_configs)
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__TopicConfigs>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
+    CValue.assign(&self.configs, wire.pointee.configs, wire.pointee.n_configs)
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__TopicConfigs>, in arena: Arena) {
@@ -1195,17 +1225,19 @@ extension NewswireV1.ConfigEntry: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ConfigEntry.self, newswire__v1__config_entry__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ConfigEntry>) {
-    self.name = CValue.string(wire.pointee.name)
-    self.value = CValue.string(wire.pointee.value)
-    self.defaultValue = CValue.string(wire.pointee.default_value)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ConfigEntry>) {
+    CValue.assign(&self.name, wire.pointee.name)
+    CValue.assign(&self.value, wire.pointee.value)
+    CValue.assign(&self.defaultValue, wire.pointee.default_value)
     self.source = .init(rawValue: Int32(bitPattern: wire.pointee.source.rawValue))
-    self.type = CValue.string(wire.pointee.type)
-    self.meaning = CValue.string(wire.pointee.meaning)
+    CValue.assign(&self.type, wire.pointee.type)
+    CValue.assign(&self.meaning, wire.pointee.meaning)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ConfigEntry>, in arena: Arena) {
@@ -1226,15 +1258,17 @@ extension NewswireV1.ElectLeadersRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ElectLeadersRequest.self, newswire__v1__elect_leaders_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ElectLeadersRequest>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ElectLeadersRequest>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
     self.kind = .init(rawValue: Int32(bitPattern: wire.pointee.kind.rawValue))
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ElectLeadersRequest>, in arena: Arena) {
@@ -1253,12 +1287,14 @@ extension NewswireV1.ElectLeadersResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ElectLeadersResponse.self, newswire__v1__elect_leaders_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ElectLeadersResponse>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ElectLeadersResponse>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ElectLeadersResponse>, in arena: Arena) {
@@ -1274,18 +1310,20 @@ extension NewswireV1.ElectedLeader: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ElectedLeader.self, newswire__v1__elected_leader__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ElectedLeader>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ElectedLeader>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.leaderID = wire.pointee.leader_id
     self.leaderEpoch = wire.pointee.leader_epoch
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
-    if wire.pointee.log_end_offset_presence_case.rawValue == 7 { self.logEndOffset = wire.pointee.log_end_offset }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
+    self.logEndOffset = wire.pointee.log_end_offset_presence_case.rawValue == 7 ? .some(wire.pointee.log_end_offset) : nil
     self.passedOver = CValue.numbers(wire.pointee.passed_over, wire.pointee.n_passed_over)
   }
 
@@ -1312,14 +1350,16 @@ extension NewswireV1.ReassignPartitionsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ReassignPartitionsRequest.self, newswire__v1__reassign_partitions_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ReassignPartitionsRequest>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ReassignPartitionsRequest>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ReassignPartitionsRequest>, in arena: Arena) {
@@ -1337,13 +1377,15 @@ extension NewswireV1.PartitionReassignment: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__PartitionReassignment.self, newswire__v1__partition_reassignment__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__PartitionReassignment>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__PartitionReassignment>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.replicas = CValue.numbers(wire.pointee.replicas, wire.pointee.n_replicas)
   }
@@ -1364,12 +1406,14 @@ extension NewswireV1.ReassignPartitionsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ReassignPartitionsResponse.self, newswire__v1__reassign_partitions_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ReassignPartitionsResponse>) {
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ReassignPartitionsResponse>) {
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ReassignPartitionsResponse>, in arena: Arena) {
@@ -1385,17 +1429,19 @@ extension NewswireV1.ReassignedPartition: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ReassignedPartition.self, newswire__v1__reassigned_partition__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ReassignedPartition>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ReassignedPartition>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.replicas = CValue.numbers(wire.pointee.replicas, wire.pointee.n_replicas)
     self.targetReplicas = CValue.numbers(wire.pointee.target_replicas, wire.pointee.n_target_replicas)
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ReassignedPartition>, in arena: Arena) {
@@ -1416,15 +1462,17 @@ extension NewswireV1.DrainBrokerRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DrainBrokerRequest.self, newswire__v1__drain_broker_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DrainBrokerRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DrainBrokerRequest>) {
     self.brokerID = wire.pointee.broker_id
     self.cancel = wire.pointee.cancel != 0
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DrainBrokerRequest>, in arena: Arena) {
@@ -1443,11 +1491,13 @@ extension NewswireV1.DrainBrokerResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DrainBrokerResponse.self, newswire__v1__drain_broker_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DrainBrokerResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DrainBrokerResponse>) {
     self.leadersLeft = wire.pointee.leaders_left
     self.replicasLeft = wire.pointee.replicas_left
     self.replicasStuck = wire.pointee.replicas_stuck
@@ -1468,14 +1518,16 @@ extension NewswireV1.RemoveBrokerRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__RemoveBrokerRequest.self, newswire__v1__remove_broker_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__RemoveBrokerRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__RemoveBrokerRequest>) {
     self.brokerID = wire.pointee.broker_id
     self.validateOnly = wire.pointee.validate_only != 0
-    self.requestID = CValue.string(wire.pointee.request_id)
+    CValue.assign(&self.requestID, wire.pointee.request_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__RemoveBrokerRequest>, in arena: Arena) {
@@ -1493,11 +1545,13 @@ extension NewswireV1.RemoveBrokerResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__RemoveBrokerResponse.self, newswire__v1__remove_broker_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__RemoveBrokerResponse>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__RemoveBrokerResponse>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__RemoveBrokerResponse>, in arena: Arena) {

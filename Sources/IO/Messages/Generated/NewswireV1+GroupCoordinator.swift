@@ -865,22 +865,24 @@ extension NewswireV1.HeartbeatRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__HeartbeatRequest.self, newswire__v1__heartbeat_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__HeartbeatRequest>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.memberID = CValue.string(wire.pointee.member_id)
-    self.instanceID = CValue.string(wire.pointee.instance_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__HeartbeatRequest>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.memberID, wire.pointee.member_id)
+    CValue.assign(&self.instanceID, wire.pointee.instance_id)
     self.memberEpoch = wire.pointee.member_epoch
     self.topics = CValue.array(wire.pointee.topics, wire.pointee.n_topics) { CValue.string($0) }
-    self.rack = CValue.string(wire.pointee.rack)
-    self.assignor = CValue.string(wire.pointee.assignor)
-    self.owned = CValue.messages(wire.pointee.owned, wire.pointee.n_owned)
-    if let message = wire.pointee.rebalance_timeout { self.rebalanceTimeout = .init(wire: message) }
-    if let message = wire.pointee.wait { self.wait = .init(wire: message) }
-    self.clientID = CValue.string(wire.pointee.client_id)
+    CValue.assign(&self.rack, wire.pointee.rack)
+    CValue.assign(&self.assignor, wire.pointee.assignor)
+    CValue.assign(&self.owned, wire.pointee.owned, wire.pointee.n_owned)
+    self.rebalanceTimeout = wire.pointee.rebalance_timeout.map { .init(wire: $0) }
+    self.wait = wire.pointee.wait.map { .init(wire: $0) }
+    CValue.assign(&self.clientID, wire.pointee.client_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__HeartbeatRequest>, in arena: Arena) {
@@ -906,16 +908,18 @@ extension NewswireV1.HeartbeatResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__HeartbeatResponse.self, newswire__v1__heartbeat_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__HeartbeatResponse>) {
-    self.memberID = CValue.string(wire.pointee.member_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__HeartbeatResponse>) {
+    CValue.assign(&self.memberID, wire.pointee.member_id)
     self.memberEpoch = wire.pointee.member_epoch
-    self.assignment = CValue.messages(wire.pointee.assignment, wire.pointee.n_assignment)
-    if let message = wire.pointee.heartbeat_interval { self.heartbeatInterval = .init(wire: message) }
-    if let message = wire.pointee.session_timeout { self.sessionTimeout = .init(wire: message) }
+    CValue.assign(&self.assignment, wire.pointee.assignment, wire.pointee.n_assignment)
+    self.heartbeatInterval = wire.pointee.heartbeat_interval.map { .init(wire: $0) }
+    self.sessionTimeout = wire.pointee.session_timeout.map { .init(wire: $0) }
     self.groupEpoch = wire.pointee.group_epoch
   }
 
@@ -937,15 +941,17 @@ extension NewswireV1.CommitOffsetsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CommitOffsetsRequest.self, newswire__v1__commit_offsets_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CommitOffsetsRequest>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.memberID = CValue.string(wire.pointee.member_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CommitOffsetsRequest>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.memberID, wire.pointee.member_id)
     self.memberEpoch = wire.pointee.member_epoch
-    self.offsets = CValue.messages(wire.pointee.offsets, wire.pointee.n_offsets)
+    CValue.assign(&self.offsets, wire.pointee.offsets, wire.pointee.n_offsets)
     self.number = wire.pointee.number
   }
 
@@ -966,17 +972,19 @@ extension NewswireV1.OffsetToCommit: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__OffsetToCommit.self, newswire__v1__offset_to_commit__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__OffsetToCommit>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__OffsetToCommit>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
     self.offset = wire.pointee.offset
-    if wire.pointee.leader_epoch_presence_case.rawValue == 5 { self.leaderEpoch = wire.pointee.leader_epoch }
-    self.metadata = CValue.string(wire.pointee.metadata)
+    self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 5 ? .some(wire.pointee.leader_epoch) : nil
+    CValue.assign(&self.metadata, wire.pointee.metadata)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__OffsetToCommit>, in arena: Arena) {
@@ -1000,12 +1008,14 @@ extension NewswireV1.CommitOffsetsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CommitOffsetsResponse.self, newswire__v1__commit_offsets_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CommitOffsetsResponse>) {
-    self.offsets = CValue.messages(wire.pointee.offsets, wire.pointee.n_offsets)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CommitOffsetsResponse>) {
+    CValue.assign(&self.offsets, wire.pointee.offsets, wire.pointee.n_offsets)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CommitOffsetsResponse>, in arena: Arena) {
@@ -1021,15 +1031,17 @@ extension NewswireV1.OffsetResult: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__OffsetResult.self, newswire__v1__offset_result__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__OffsetResult>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__OffsetResult>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__OffsetResult>, in arena: Arena) {
@@ -1048,14 +1060,16 @@ extension NewswireV1.FetchOffsetsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__FetchOffsetsRequest.self, newswire__v1__fetch_offsets_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__FetchOffsetsRequest>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
-    self.memberID = CValue.string(wire.pointee.member_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__FetchOffsetsRequest>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
+    CValue.assign(&self.memberID, wire.pointee.member_id)
     self.memberEpoch = wire.pointee.member_epoch
   }
 
@@ -1075,12 +1089,14 @@ extension NewswireV1.FetchOffsetsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__FetchOffsetsResponse.self, newswire__v1__fetch_offsets_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__FetchOffsetsResponse>) {
-    self.offsets = CValue.messages(wire.pointee.offsets, wire.pointee.n_offsets)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__FetchOffsetsResponse>) {
+    CValue.assign(&self.offsets, wire.pointee.offsets, wire.pointee.n_offsets)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__FetchOffsetsResponse>, in arena: Arena) {
@@ -1096,19 +1112,21 @@ extension NewswireV1.CommittedOffset: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CommittedOffset.self, newswire__v1__committed_offset__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CommittedOffset>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CommittedOffset>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    if wire.pointee.offset_presence_case.rawValue == 4 { self.offset = wire.pointee.offset }
-    if wire.pointee.leader_epoch_presence_case.rawValue == 5 { self.leaderEpoch = wire.pointee.leader_epoch }
-    self.metadata = CValue.string(wire.pointee.metadata)
+    self.offset = wire.pointee.offset_presence_case.rawValue == 4 ? .some(wire.pointee.offset) : nil
+    self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 5 ? .some(wire.pointee.leader_epoch) : nil
+    CValue.assign(&self.metadata, wire.pointee.metadata)
     self.commitTimestampMs = wire.pointee.commit_timestamp_ms
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CommittedOffset>, in arena: Arena) {
@@ -1137,15 +1155,17 @@ extension NewswireV1.ListGroupsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ListGroupsRequest.self, newswire__v1__list_groups_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ListGroupsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ListGroupsRequest>) {
     self.states = CValue.array(wire.pointee.states, wire.pointee.n_states) { .init(rawValue: Int32(bitPattern: $0.rawValue)) }
-    self.prefix = CValue.string(wire.pointee.prefix)
+    CValue.assign(&self.prefix, wire.pointee.prefix)
     self.pageSize = wire.pointee.page_size
-    self.pageToken = CValue.string(wire.pointee.page_token)
+    CValue.assign(&self.pageToken, wire.pointee.page_token)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListGroupsRequest>, in arena: Arena) {
@@ -1164,13 +1184,15 @@ extension NewswireV1.ListGroupsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ListGroupsResponse.self, newswire__v1__list_groups_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ListGroupsResponse>) {
-    self.groups = CValue.messages(wire.pointee.groups, wire.pointee.n_groups)
-    self.nextPageToken = CValue.string(wire.pointee.next_page_token)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ListGroupsResponse>) {
+    CValue.assign(&self.groups, wire.pointee.groups, wire.pointee.n_groups)
+    CValue.assign(&self.nextPageToken, wire.pointee.next_page_token)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListGroupsResponse>, in arena: Arena) {
@@ -1187,12 +1209,14 @@ extension NewswireV1.GroupListing: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__GroupListing.self, newswire__v1__group_listing__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__GroupListing>) {
-    self.group = CValue.string(wire.pointee.group)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__GroupListing>) {
+    CValue.assign(&self.group, wire.pointee.group)
     self.state = .init(rawValue: Int32(bitPattern: wire.pointee.state.rawValue))
     self.memberCount = wire.pointee.member_count
   }
@@ -1212,11 +1236,13 @@ extension NewswireV1.DescribeGroupsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeGroupsRequest.self, newswire__v1__describe_groups_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeGroupsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeGroupsRequest>) {
     self.groups = CValue.array(wire.pointee.groups, wire.pointee.n_groups) { CValue.string($0) }
     self.includeLag = wire.pointee.include_lag != 0
   }
@@ -1235,12 +1261,14 @@ extension NewswireV1.DescribeGroupsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeGroupsResponse.self, newswire__v1__describe_groups_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeGroupsResponse>) {
-    self.groups = CValue.messages(wire.pointee.groups, wire.pointee.n_groups)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeGroupsResponse>) {
+    CValue.assign(&self.groups, wire.pointee.groups, wire.pointee.n_groups)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeGroupsResponse>, in arena: Arena) {
@@ -1256,20 +1284,22 @@ extension NewswireV1.GroupDescription: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__GroupDescription.self, newswire__v1__group_description__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__GroupDescription>) {
-    self.group = CValue.string(wire.pointee.group)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__GroupDescription>) {
+    CValue.assign(&self.group, wire.pointee.group)
     self.state = .init(rawValue: Int32(bitPattern: wire.pointee.state.rawValue))
     self.groupEpoch = wire.pointee.group_epoch
-    self.assignor = CValue.string(wire.pointee.assignor)
-    self.members = CValue.messages(wire.pointee.members, wire.pointee.n_members)
-    self.offsets = CValue.messages(wire.pointee.offsets, wire.pointee.n_offsets)
+    CValue.assign(&self.assignor, wire.pointee.assignor)
+    CValue.assign(&self.members, wire.pointee.members, wire.pointee.n_members)
+    CValue.assign(&self.offsets, wire.pointee.offsets, wire.pointee.n_offsets)
     self.shard = wire.pointee.shard
     self.groupCoordinatorID = wire.pointee.group_coordinator_id
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__GroupDescription>, in arena: Arena) {
@@ -1293,20 +1323,22 @@ extension NewswireV1.MemberDescription: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__MemberDescription.self, newswire__v1__member_description__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__MemberDescription>) {
-    self.memberID = CValue.string(wire.pointee.member_id)
-    self.instanceID = CValue.string(wire.pointee.instance_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__MemberDescription>) {
+    CValue.assign(&self.memberID, wire.pointee.member_id)
+    CValue.assign(&self.instanceID, wire.pointee.instance_id)
     self.memberEpoch = wire.pointee.member_epoch
-    self.clientID = CValue.string(wire.pointee.client_id)
-    self.clientAddress = CValue.string(wire.pointee.client_address)
-    self.rack = CValue.string(wire.pointee.rack)
+    CValue.assign(&self.clientID, wire.pointee.client_id)
+    CValue.assign(&self.clientAddress, wire.pointee.client_address)
+    CValue.assign(&self.rack, wire.pointee.rack)
     self.topics = CValue.array(wire.pointee.topics, wire.pointee.n_topics) { CValue.string($0) }
-    self.assignment = CValue.messages(wire.pointee.assignment, wire.pointee.n_assignment)
-    self.targetAssignment = CValue.messages(wire.pointee.target_assignment, wire.pointee.n_target_assignment)
+    CValue.assign(&self.assignment, wire.pointee.assignment, wire.pointee.n_assignment)
+    CValue.assign(&self.targetAssignment, wire.pointee.target_assignment, wire.pointee.n_target_assignment)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__MemberDescription>, in arena: Arena) {
@@ -1330,20 +1362,22 @@ extension NewswireV1.PartitionProgress: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__PartitionProgress.self, newswire__v1__partition_progress__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__PartitionProgress>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__PartitionProgress>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    self.memberID = CValue.string(wire.pointee.member_id)
-    if wire.pointee.committed_offset_presence_case.rawValue == 5 { self.committedOffset = wire.pointee.committed_offset }
-    if wire.pointee.log_end_offset_presence_case.rawValue == 6 { self.logEndOffset = wire.pointee.log_end_offset }
-    if wire.pointee.lag_presence_case.rawValue == 7 { self.lagRecords = wire.pointee.lag_records }
-    if let message = wire.pointee.lag_time { self.lagTime = .init(wire: message) }
-    self.metadata = CValue.string(wire.pointee.metadata)
+    CValue.assign(&self.memberID, wire.pointee.member_id)
+    self.committedOffset = wire.pointee.committed_offset_presence_case.rawValue == 5 ? .some(wire.pointee.committed_offset) : nil
+    self.logEndOffset = wire.pointee.log_end_offset_presence_case.rawValue == 6 ? .some(wire.pointee.log_end_offset) : nil
+    self.lagRecords = wire.pointee.lag_presence_case.rawValue == 7 ? .some(wire.pointee.lag_records) : nil
+    self.lagTime = wire.pointee.lag_time.map { .init(wire: $0) }
+    CValue.assign(&self.metadata, wire.pointee.metadata)
     self.commitTimestampMs = wire.pointee.commit_timestamp_ms
   }
 
@@ -1378,11 +1412,13 @@ extension NewswireV1.DeleteGroupsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteGroupsRequest.self, newswire__v1__delete_groups_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteGroupsRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteGroupsRequest>) {
     self.groups = CValue.array(wire.pointee.groups, wire.pointee.n_groups) { CValue.string($0) }
     self.validateOnly = wire.pointee.validate_only != 0
   }
@@ -1401,12 +1437,14 @@ extension NewswireV1.DeleteGroupsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteGroupsResponse.self, newswire__v1__delete_groups_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteGroupsResponse>) {
-    self.groups = CValue.messages(wire.pointee.groups, wire.pointee.n_groups)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteGroupsResponse>) {
+    CValue.assign(&self.groups, wire.pointee.groups, wire.pointee.n_groups)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeleteGroupsResponse>, in arena: Arena) {
@@ -1422,13 +1460,15 @@ extension NewswireV1.DeletedGroup: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeletedGroup.self, newswire__v1__deleted_group__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeletedGroup>) {
-    self.group = CValue.string(wire.pointee.group)
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeletedGroup>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeletedGroup>, in arena: Arena) {
@@ -1445,13 +1485,15 @@ extension NewswireV1.DeleteOffsetsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteOffsetsRequest.self, newswire__v1__delete_offsets_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteOffsetsRequest>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteOffsetsRequest>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.validateOnly = wire.pointee.validate_only != 0
   }
 
@@ -1470,12 +1512,14 @@ extension NewswireV1.DeleteOffsetsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DeleteOffsetsResponse.self, newswire__v1__delete_offsets_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DeleteOffsetsResponse>) {
-    self.offsets = CValue.messages(wire.pointee.offsets, wire.pointee.n_offsets)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DeleteOffsetsResponse>) {
+    CValue.assign(&self.offsets, wire.pointee.offsets, wire.pointee.n_offsets)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DeleteOffsetsResponse>, in arena: Arena) {
@@ -1491,20 +1535,22 @@ extension NewswireV1.ResetOffsetsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ResetOffsetsRequest.self, newswire__v1__reset_offsets_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ResetOffsetsRequest>) {
-    self.group = CValue.string(wire.pointee.group)
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ResetOffsetsRequest>) {
+    CValue.assign(&self.group, wire.pointee.group)
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     switch wire.pointee.to_case.rawValue {
     case 3: self.to = .earliest(wire.pointee.earliest != 0)
     case 4: self.to = .latest(wire.pointee.latest != 0)
     case 5: self.to = .timestampMs(wire.pointee.timestamp_ms)
     case 6: self.to = .offset(wire.pointee.offset)
     case 7: self.to = .shift(wire.pointee.shift)
-    default: break
+    default: self.to = nil
     }
     self.validateOnly = wire.pointee.validate_only != 0
   }
@@ -1542,12 +1588,14 @@ extension NewswireV1.ResetOffsetsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ResetOffsetsResponse.self, newswire__v1__reset_offsets_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ResetOffsetsResponse>) {
-    self.offsets = CValue.messages(wire.pointee.offsets, wire.pointee.n_offsets)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ResetOffsetsResponse>) {
+    CValue.assign(&self.offsets, wire.pointee.offsets, wire.pointee.n_offsets)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ResetOffsetsResponse>, in arena: Arena) {
@@ -1563,17 +1611,19 @@ extension NewswireV1.ResetOffset: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ResetOffset.self, newswire__v1__reset_offset__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ResetOffset>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ResetOffset>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
-    if wire.pointee.old_offset_presence_case.rawValue == 4 { self.oldOffset = wire.pointee.old_offset }
+    self.oldOffset = wire.pointee.old_offset_presence_case.rawValue == 4 ? .some(wire.pointee.old_offset) : nil
     self.newOffset = wire.pointee.new_offset
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ResetOffset>, in arena: Arena) {

@@ -366,11 +366,13 @@ extension NewswireV1.DescribeClusterRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeClusterRequest.self, newswire__v1__describe_cluster_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeClusterRequest>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeClusterRequest>) {
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeClusterRequest>, in arena: Arena) {
@@ -385,14 +387,16 @@ extension NewswireV1.DescribeClusterResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeClusterResponse.self, newswire__v1__describe_cluster_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeClusterResponse>) {
-    self.clusterID = CValue.string(wire.pointee.cluster_id)
-    self.nodes = CValue.messages(wire.pointee.nodes, wire.pointee.n_nodes)
-    if wire.pointee.active_coordinator_presence_case.rawValue == 3 { self.activeCoordinatorID = wire.pointee.active_coordinator_id }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeClusterResponse>) {
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
+    CValue.assign(&self.nodes, wire.pointee.nodes, wire.pointee.n_nodes)
+    self.activeCoordinatorID = wire.pointee.active_coordinator_presence_case.rawValue == 3 ? .some(wire.pointee.active_coordinator_id) : nil
     self.metadataOffset = wire.pointee.metadata_offset
     self.recoveryEpoch = wire.pointee.recovery_epoch
   }
@@ -417,18 +421,20 @@ extension NewswireV1.Node: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__Node.self, newswire__v1__node__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__Node>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__Node>) {
     self.role = .init(rawValue: Int32(bitPattern: wire.pointee.role.rawValue))
     self.id = wire.pointee.id
-    self.host = CValue.string(wire.pointee.host)
+    CValue.assign(&self.host, wire.pointee.host)
     self.port = wire.pointee.port
-    self.rack = CValue.string(wire.pointee.rack)
+    CValue.assign(&self.rack, wire.pointee.rack)
     self.state = .init(rawValue: Int32(bitPattern: wire.pointee.state.rawValue))
-    self.version = CValue.string(wire.pointee.version)
+    CValue.assign(&self.version, wire.pointee.version)
     self.registeredTimestampMs = wire.pointee.registered_timestamp_ms
   }
 
@@ -452,15 +458,17 @@ extension NewswireV1.DescribeTopicsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeTopicsRequest.self, newswire__v1__describe_topics_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeTopicsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeTopicsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.includeInternal = wire.pointee.include_internal != 0
     self.pageSize = wire.pointee.page_size
-    self.pageToken = CValue.string(wire.pointee.page_token)
+    CValue.assign(&self.pageToken, wire.pointee.page_token)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeTopicsRequest>, in arena: Arena) {
@@ -479,13 +487,15 @@ extension NewswireV1.DescribeTopicsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__DescribeTopicsResponse.self, newswire__v1__describe_topics_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__DescribeTopicsResponse>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
-    self.nextPageToken = CValue.string(wire.pointee.next_page_token)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeTopicsResponse>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
+    CValue.assign(&self.nextPageToken, wire.pointee.next_page_token)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeTopicsResponse>, in arena: Arena) {
@@ -502,20 +512,22 @@ extension NewswireV1.TopicDescription: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__TopicDescription.self, newswire__v1__topic_description__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__TopicDescription>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__TopicDescription>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.internal = wire.pointee.internal != 0
-    self.partitions = CValue.messages(wire.pointee.partitions, wire.pointee.n_partitions)
+    CValue.assign(&self.partitions, wire.pointee.partitions, wire.pointee.n_partitions)
     self.replicationFactor = wire.pointee.replication_factor
     self.configs = CValue.dictionary(wire.pointee.configs, wire.pointee.n_configs) {
       (CValue.string($0.pointee.key), CValue.string($0.pointee.value))
     }
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__TopicDescription>, in arena: Arena) {
@@ -541,13 +553,15 @@ extension NewswireV1.PartitionDescription: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__PartitionDescription.self, newswire__v1__partition_description__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__PartitionDescription>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__PartitionDescription>) {
     self.partition = wire.pointee.partition
-    if wire.pointee.leader_presence_case.rawValue == 2 { self.leaderID = wire.pointee.leader_id }
+    self.leaderID = wire.pointee.leader_presence_case.rawValue == 2 ? .some(wire.pointee.leader_id) : nil
     self.leaderEpoch = wire.pointee.leader_epoch
     self.partitionEpoch = wire.pointee.partition_epoch
     self.replicas = CValue.numbers(wire.pointee.replicas, wire.pointee.n_replicas)
@@ -581,12 +595,14 @@ extension NewswireV1.WatchTopicsRequest: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__WatchTopicsRequest.self, newswire__v1__watch_topics_request__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__WatchTopicsRequest>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__WatchTopicsRequest>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     self.includeInternal = wire.pointee.include_internal != 0
   }
 
@@ -604,17 +620,19 @@ extension NewswireV1.WatchTopicsResponse: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__WatchTopicsResponse.self, newswire__v1__watch_topics_response__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__WatchTopicsResponse>) {
-    self.topics = CValue.messages(wire.pointee.topics, wire.pointee.n_topics)
-    self.deletedTopics = CValue.messages(wire.pointee.deleted_topics, wire.pointee.n_deleted_topics)
-    self.nodes = CValue.messages(wire.pointee.nodes, wire.pointee.n_nodes)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__WatchTopicsResponse>) {
+    CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
+    CValue.assign(&self.deletedTopics, wire.pointee.deleted_topics, wire.pointee.n_deleted_topics)
+    CValue.assign(&self.nodes, wire.pointee.nodes, wire.pointee.n_nodes)
     self.complete = wire.pointee.complete != 0
     self.metadataOffset = wire.pointee.metadata_offset
-    self.clusterID = CValue.string(wire.pointee.cluster_id)
+    CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 

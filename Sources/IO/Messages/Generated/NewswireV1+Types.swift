@@ -328,16 +328,18 @@ extension NewswireV1.Record: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__Record.self, newswire__v1__record__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__Record>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__Record>) {
     self.offset = wire.pointee.offset
     self.timestampMs = wire.pointee.timestamp_ms
-    if wire.pointee.key_presence_case.rawValue == 3 { self.key = CValue.bytes(wire.pointee.key) }
-    if wire.pointee.value_presence_case.rawValue == 4 { self.value = CValue.bytes(wire.pointee.value) }
-    self.headers = CValue.messages(wire.pointee.headers, wire.pointee.n_headers)
+    CValue.assign(&self.key, wire.pointee.key_presence_case.rawValue == 3 ? wire.pointee.key : nil)
+    CValue.assign(&self.value, wire.pointee.value_presence_case.rawValue == 4 ? wire.pointee.value : nil)
+    CValue.assign(&self.headers, wire.pointee.headers, wire.pointee.n_headers)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__Record>, in arena: Arena) {
@@ -363,13 +365,15 @@ extension NewswireV1.Header: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__Header.self, newswire__v1__header__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__Header>) {
-    self.key = CValue.string(wire.pointee.key)
-    if wire.pointee.value_presence_case.rawValue == 2 { self.value = CValue.bytes(wire.pointee.value) }
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__Header>) {
+    CValue.assign(&self.key, wire.pointee.key)
+    CValue.assign(&self.value, wire.pointee.value_presence_case.rawValue == 2 ? wire.pointee.value : nil)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__Header>, in arena: Arena) {
@@ -389,13 +393,15 @@ extension NewswireV1.TopicReference: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__TopicReference.self, newswire__v1__topic_reference__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__TopicReference>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__TopicReference>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__TopicReference>, in arena: Arena) {
@@ -412,13 +418,15 @@ extension NewswireV1.PartitionReference: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__PartitionReference.self, newswire__v1__partition_reference__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__PartitionReference>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__PartitionReference>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partition = wire.pointee.partition
   }
 
@@ -437,13 +445,15 @@ extension NewswireV1.TopicPartitions: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__TopicPartitions.self, newswire__v1__topic_partitions__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__TopicPartitions>) {
-    self.topic = CValue.string(wire.pointee.topic)
-    self.topicID = CValue.bytes(wire.pointee.topic_id)
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__TopicPartitions>) {
+    CValue.assign(&self.topic, wire.pointee.topic)
+    CValue.assign(&self.topicID, wire.pointee.topic_id)
     self.partitions = CValue.numbers(wire.pointee.partitions, wire.pointee.n_partitions)
   }
 
@@ -462,14 +472,16 @@ extension NewswireV1.ErrorDetail: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__ErrorDetail.self, newswire__v1__error_detail__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__ErrorDetail>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__ErrorDetail>) {
     self.code = wire.pointee.code
-    self.reason = CValue.string(wire.pointee.reason)
-    self.message = CValue.string(wire.pointee.message)
+    CValue.assign(&self.reason, wire.pointee.reason)
+    CValue.assign(&self.message, wire.pointee.message)
     self.retriable = wire.pointee.retriable != 0
     self.metadata = CValue.dictionary(wire.pointee.metadata, wire.pointee.n_metadata) {
       (CValue.string($0.pointee.key), CValue.string($0.pointee.value))
@@ -497,16 +509,18 @@ extension NewswireV1.LogCompaction: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__LogCompaction.self, newswire__v1__log_compaction__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__LogCompaction>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__LogCompaction>) {
     self.cleanedEndOffset = wire.pointee.cleaned_end_offset
     self.comparedEndOffset = wire.pointee.compared_end_offset
     self.dirtyBytes = wire.pointee.dirty_bytes
     self.dirtyRatio = wire.pointee.dirty_ratio
-    if let message = wire.pointee.run { self.run = .init(wire: message) }
+    self.run = wire.pointee.run.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__LogCompaction>, in arena: Arena) {
@@ -526,11 +540,13 @@ extension NewswireV1.LogScrub: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__LogScrub.self, newswire__v1__log_scrub__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__LogScrub>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__LogScrub>) {
     self.startedMs = wire.pointee.started_ms
     self.endedMs = wire.pointee.ended_ms
     self.readBytes = wire.pointee.read_bytes
@@ -553,11 +569,13 @@ extension NewswireV1.CompactionRun: WireMessage {
   package static let schema = MessageSchema(of: Newswire__V1__CompactionRun.self, newswire__v1__compaction_run__init)
 
   /// Reads the message from its bytes; throws if they are not exactly one.
-  public init(decoding bytes: ByteSlice) throws(MessageError) { self = try WireCodec.decode(bytes) }
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
-  package init(wire: UnsafePointer<Newswire__V1__CompactionRun>) {
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__CompactionRun>) {
     self.startedMs = wire.pointee.started_ms
     self.endedMs = wire.pointee.ended_ms
     self.passes = wire.pointee.passes
@@ -568,7 +586,7 @@ extension NewswireV1.CompactionRun: WireMessage {
     self.replacedBytes = wire.pointee.replaced_bytes
     self.recordCount = wire.pointee.record_count
     self.removedCount = wire.pointee.removed_count
-    if let message = wire.pointee.error { self.error = .init(wire: message) }
+    self.error = wire.pointee.error.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CompactionRun>, in arena: Arena) {

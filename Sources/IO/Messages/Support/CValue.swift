@@ -29,12 +29,6 @@ package enum CValue {
     UnsafeBufferPointer(start: first, count: count).map(convert)
   }
 
-  package static func messages<M: WireMessage>(
-    _ first: UnsafeMutablePointer<UnsafeMutablePointer<M.Wire>?>?, _ count: Int
-  ) -> [M] {
-    UnsafeBufferPointer(start: first, count: count).map { message($0) }
-  }
-
   /// Converts the entries of a map. If a key occurs more than once, the last entry counts.
   package static func dictionary<Entry, Key: Hashable, Value>(
     _ first: UnsafeMutablePointer<UnsafeMutablePointer<Entry>?>?, _ count: Int,
@@ -47,6 +41,39 @@ package enum CValue {
       result[key] = value
     }
     return result
+  }
+}
+
+/// Overwrites Swift values with C values. A value's memory is kept if it can be.
+extension CValue {
+  package static func assign(_ target: inout String, _ text: UnsafePointer<CChar>?) {
+    guard let text, text.pointee != 0 else { return target = "" }
+    let isSame = target.withUTF8 {
+      !$0.isEmpty && $0.count == strlen(text) && memcmp($0.baseAddress!, text, $0.count) == 0
+    }
+    if !isSame { target = string(text) }
+  }
+
+  package static func assign(_ target: inout [UInt8], _ data: ProtobufCBinaryData) {
+    guard data.len > 0, data.len <= target.capacity else { return target = bytes(data) }
+    target.replaceSubrange(target.indices, with: UnsafeBufferPointer(start: data.data, count: data.len))
+  }
+
+  package static func assign(_ target: inout [UInt8]?, _ data: ProtobufCBinaryData?) {
+    guard let data else { return target = nil }
+    var bytes = target.take() ?? []
+    assign(&bytes, data)
+    target = bytes
+  }
+
+  package static func assign<M: WireMessage>(
+    _ target: inout [M], _ first: UnsafeMutablePointer<UnsafeMutablePointer<M.Wire>?>?, _ count: Int
+  ) {
+    let list = UnsafeBufferPointer(start: first, count: count)
+    guard count == target.count else { return target = list.map { message($0) } }
+    for index in list.indices {
+      if let wire = list[index] { target[index].assign(wire) } else { target[index] = M() }
+    }
   }
 }
 

@@ -13,6 +13,8 @@ public protocol Message: Hashable, Sendable {
   /// Rejects any malformed input, strings that are not UTF-8 or contain a NUL, and repeated occurrences of a singular
   /// sub-message. Skips unknown fields. The payload (field 1000) refers to `bytes` instead of being copied.
   init(decoding bytes: ByteSlice) throws(MessageError)
+  /// Like `init(decoding:)`, but reuses this message's memory where the new one has the same shape.
+  mutating func decode(_ bytes: ByteSlice) throws(MessageError)
   /// Encodes the message. The payload is not copied.
   func encoded() -> EncodedMessage
 }
@@ -21,6 +23,22 @@ extension Message {
   /// Decodes a message.
   public init(decoding bytes: [UInt8]) throws(MessageError) {
     try self.init(decoding: ByteSlice(bytes))
+  }
+
+  /// Decodes the fields before the payload from the first bytes of a message, and finds where the payload's contents
+  /// start. Nil if the bytes do not reach that far or are malformed.
+  public static func head(of bytes: UnsafeRawBufferPointer) -> (head: Self, payloadStart: Int)? {
+    guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return nil }
+    var reader = WireReader(start, start + bytes.count)
+    while case let count = reader.position - start, let (field, wireType) = reader.tag() {
+      if field == MessageSchema.payloadField, wireType == 2 {
+        let before = ByteSlice(copying: UnsafeRawBufferPointer(rebasing: bytes[..<count]))
+        guard reader.varint(bytesMax: 5) != nil, let head = try? Self(decoding: before) else { return nil }
+        return (head, reader.position - start)
+      }
+      guard reader.skip(wireType: wireType) else { return nil }
+    }
+    return nil
   }
 
   /// The encoded message in one piece. Its payload must not be in a file.

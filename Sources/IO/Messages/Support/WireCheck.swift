@@ -137,15 +137,7 @@ struct WireCheck {
     _ descriptor: UnsafePointer<ProtobufCMessageDescriptor>
   ) throws(MessageError) {
     let start = reader.position
-    let isWhole =
-      switch wireType {
-      case 0: reader.varint() != nil
-      case 1: reader.skip(8)
-      case 2: reader.lengthPrefixed() != nil
-      case 5: reader.skip(4)
-      default: false
-      }
-    guard isWhole else {
+    guard reader.skip(wireType: wireType) else {
       throw malformed(descriptor, "the unknown field \(number) is cut off or of no known wire type")
     }
     try spend(reader.position - start + 48, descriptor)

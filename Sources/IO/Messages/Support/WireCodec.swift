@@ -4,8 +4,8 @@ import CMessages
 /// Encodes and decodes messages. Thread-safe.
 package enum WireCodec {
   /// Decodes a message. Its payload refers to `bytes`.
-  package static func decode<M: WireMessage>(_ bytes: ByteSlice) throws(MessageError) -> M {
-    try bytes.withUnsafeBytes { raw throws(MessageError) -> M in
+  package static func decode<M: WireMessage>(_ bytes: ByteSlice, into message: inout M) throws(MessageError) {
+    try bytes.withUnsafeBytes { raw throws(MessageError) in
       let all = raw.assumingMemoryBound(to: UInt8.self)
       var check = WireCheck(count: all.count)
       try check.check(all, as: M.schema)
@@ -15,11 +15,12 @@ package enum WireCodec {
       guard
         let unpacked = protobuf_c_message_unpack(M.schema.descriptor, arena.allocator, body.count, body.baseAddress)
       else { throw MessageError(message: "\(M.messageName): the message is malformed") }
-      var message = M(wire: UnsafeRawPointer(unpacked).assumingMemoryBound(to: M.Wire.self))
+      message.assign(UnsafeRawPointer(unpacked).assumingMemoryBound(to: M.Wire.self))
       if let payload = check.payload?.bytes, let start = all.baseAddress, let first = payload.baseAddress {
         message.wirePayload = .bytes(bytes[first - start..<first - start + payload.count])
+      } else {
+        message.wirePayload = .none
       }
-      return message
     }
   }
 

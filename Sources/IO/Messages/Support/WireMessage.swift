@@ -7,8 +7,8 @@ package protocol WireMessage: Message {
   associatedtype Wire
   /// The message's schema.
   static var schema: MessageSchema { get }
-  /// Converts everything except the payload from the struct, which has been validated.
-  init(wire: UnsafePointer<Wire>)
+  /// Takes everything except the payload from the struct, which has been validated.
+  mutating func assign(_ wire: UnsafePointer<Wire>)
   /// Initializes the struct with everything except the payload. Memory that it refers to is allocated in `arena`.
   func fill(_ wire: UnsafeMutablePointer<Wire>, in arena: Arena)
   /// The contents of field 1000. Has no effect in messages without that field.
@@ -16,6 +16,11 @@ package protocol WireMessage: Message {
 }
 
 extension WireMessage {
+  package init(wire: UnsafePointer<Wire>) {
+    self.init()
+    assign(wire)
+  }
+
   package var wirePayload: Payload {
     get { .none }
     set {}

@@ -50,6 +50,17 @@ struct WireReader {
     return UnsafeBufferPointer(start: position, count: Int(length))
   }
 
+  /// Skips a field's value. Returns false if it is cut off or of no known wire type.
+  mutating func skip(wireType: UInt8) -> Bool {
+    switch wireType {
+    case 0: varint() != nil
+    case 1: skip(8)
+    case 2: lengthPrefixed() != nil
+    case 5: skip(4)
+    default: false
+    }
+  }
+
   /// Skips `count` bytes. Returns false if there are fewer.
   mutating func skip(_ count: Int) -> Bool {
     guard remaining >= count else { return false }

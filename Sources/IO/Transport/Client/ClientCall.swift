@@ -49,6 +49,8 @@ final class ClientCall {
   let options: CallOptions
   /// True while the call is in the channel's queue, which sets this.
   var isWaiting = false
+  /// Answers `pageOffset(forMessageStarting:)`.
+  var placement: ((UnsafeRawBufferPointer) -> Int?)?
   private let core: ChannelCore
   /// Keeps the channel open until the call has ended.
   private var channel: Channel?
@@ -112,6 +114,7 @@ final class ClientCall {
     timer?.cancel()
     timer = nil
     kept = []
+    placement = nil
     core.ended(self)
     let handler = self.handler
     self.handler = nil
@@ -226,6 +229,8 @@ extension ClientCall: HTTP2StreamHandler {
       cancel(error)
     }
   }
+
+  func pageOffset(forMessageStarting bytes: UnsafeRawBufferPointer) -> Int? { placement?(bytes) }
 
   func messageReceived(_ message: ByteSlice, isCompressed: Bool) {
     guard isOpen else { return }

@@ -27,6 +27,16 @@ public final class ClientStreamCall<Request: Message, Answer: Message> {
   /// Queues a request. Its payload is not copied.
   public func send(_ request: Request) { call.send(request.encoded()) }
 
+  /// Receives each large payload so that it lies in memory pages as it will lie in the blocks of a file. It can then be
+  /// written with direct I/O without being copied. `position` gets the rest of the message, not yet validated further,
+  /// and returns the payload's position in the file if it knows.
+  public func alignPayloads(to position: @escaping (Answer) -> Int?) {
+    call.placement = { bytes in
+      guard let (head, payloadStart) = Answer.head(of: bytes) else { return nil }
+      return position(head).map { $0 - payloadStart }
+    }
+  }
+
   /// Ends the request stream.
   public func finishSending() { call.finishSending() }
 

@@ -269,7 +269,7 @@ final class HTTP2Stream {
     let messageBytesMax = session?.limits.messageBytesMax ?? 0
     let heedsBudget = session?.limits.heedsBudget ?? true
     while !isDiscarding {
-      switch assembler.take(&rest, messageBytesMax: messageBytesMax, heedsBudget: heedsBudget) {
+      switch assembler.take(&rest, messageBytesMax: messageBytesMax, heedsBudget: heedsBudget, for: handler) {
       case .needsMore:
         return credit()
       case .message(let message, let isCompressed):

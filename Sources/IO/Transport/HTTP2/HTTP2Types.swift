@@ -16,8 +16,8 @@ struct HTTP2Limits: Sendable {
   var connectionWindowBytes = 64 << 20
   /// The maximum size of a received frame.
   var frameBytesMax = 1 << 20
-  /// The maximum size of a sent DATA frame, if the peer allows it.
-  var dataFrameBytesMax = 128 << 10
+  /// The maximum size of a sent DATA frame, if the peer allows it. It must fit into the buffer that `fill` gets.
+  var dataFrameBytesMax = 256 << 10
   /// The maximum size of a header list, as defined by HTTP/2.
   var headerListBytesMax = 16 << 10
   /// The maximum size of a message, both compressed and decompressed.
@@ -56,6 +56,9 @@ enum MessageRefusal: Hashable, Sendable {
 protocol HTTP2StreamHandler: AnyObject {
   /// Client: the response's headers have arrived. Not called for interim ones (1xx).
   func headersReceived(_ headers: HeaderBlock)
+  /// A large message begins with these bytes. Returns the position within a memory page at which it should start; nil
+  /// if that does not matter.
+  func pageOffset(forMessageStarting bytes: UnsafeRawBufferPointer) -> Int?
   /// A complete message has arrived. More follow unless receiving is paused.
   func messageReceived(_ message: ByteSlice, isCompressed: Bool)
   /// A message was refused. Only `streamClosed` follows.
@@ -68,6 +71,10 @@ protocol HTTP2StreamHandler: AnyObject {
   func writable()
   /// The stream has ended. Always called exactly once per stream, as the last event.
   func streamClosed(_ end: StreamEnd)
+}
+
+extension HTTP2StreamHandler {
+  func pageOffset(forMessageStarting bytes: UnsafeRawBufferPointer) -> Int? { nil }
 }
 
 /// The owner of a session: transfers its data and receives events that concern the whole connection.

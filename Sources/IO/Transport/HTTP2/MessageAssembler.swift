@@ -8,6 +8,8 @@ struct MessageAssembler {
   private var filled = 0
   /// The memory of the current message. That of a small message is kept for the next one.
   private var storage: ByteStorage?
+  /// Where the message starts in that memory.
+  private var start = 0
 
   /// The maximum size of memory that is reused, once nobody refers to its last message any more.
   private static let keptBytesMax = 1 << 10
@@ -36,13 +38,14 @@ struct MessageAssembler {
   /// passed to the next call of `take`.
   func room(atMost limit: Int) -> UnsafeMutableRawBufferPointer? {
     guard prefixCount == 5, let storage else { return nil }
-    return UnsafeMutableRawBufferPointer(start: storage.base + filled, count: min(limit, length - filled))
+    return UnsafeMutableRawBufferPointer(start: storage.base + start + filled, count: min(limit, length - filled))
   }
 
   /// Consumes as much as possible from the front of `bytes`. Checks the size before allocating memory, and the budget
   /// again as data arrives, because many messages may have started at the same time.
   mutating func take(
-    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, heedsBudget: Bool = true
+    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, heedsBudget: Bool = true,
+    for handler: (any HTTP2StreamHandler)? = nil
   ) -> Step {
     if prefixCount < 5 {
       while prefixCount < 5 {
@@ -52,10 +55,15 @@ struct MessageAssembler {
         bytes = UnsafeRawBufferPointer(rebasing: bytes.dropFirst())
       }
       if let refusal = begin(messageBytesMax, heedsBudget) { return .refused(refusal) }
+      if length >= MessageMemory.placeableBytesMin, let storage,
+        let offset = handler?.pageOffset(forMessageStarting: bytes)
+      {
+        start = (offset &- Int(bitPattern: storage.base)) & (MessageMemory.pageBytes - 1)
+      }
     }
     let count = min(length - filled, bytes.count)
     if count > 0, let storage, let source = bytes.baseAddress {
-      let place = storage.base + filled
+      let place = storage.base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
       if length >= MessageMemory.pooledBytesMin {
         guard !heedsBudget || MemoryBudget.received.hasRoom(for: count) else {
@@ -67,7 +75,7 @@ struct MessageAssembler {
       bytes = UnsafeRawBufferPointer(rebasing: bytes[count...])
     }
     guard filled == length else { return .needsMore }
-    let message = length == 0 ? .empty : storage.map { ByteSlice($0, count: length) } ?? .empty
+    let message = length == 0 ? .empty : storage.map { ByteSlice($0, offset: start, count: length) } ?? .empty
     let isCompressed = prefix >> 32 == 1
     reset()
     return .message(message, isCompressed: isCompressed)
@@ -76,7 +84,7 @@ struct MessageAssembler {
   private mutating func begin(_ messageBytesMax: Int, _ heedsBudget: Bool) -> MessageRefusal? {
     let flag = prefix >> 32
     length = Int(prefix & 0xffff_ffff)
-    filled = 0
+    (start, filled) = (0, 0)
     guard flag <= 1 else { return .malformed("a message begins with flag \(flag); only 0 and 1 exist") }
     guard length <= messageBytesMax else { return .tooLarge(announced: length, limit: messageBytesMax) }
     if length >= MessageMemory.pooledBytesMin, heedsBudget, !MemoryBudget.received.hasRoom(for: length) {

@@ -37,6 +37,9 @@ final class MessageMemory: Sendable {
 
   /// The minimum size for pooling. Smaller messages are allocated normally and not counted.
   static let pooledBytesMin = 4 << 10
+  /// From this size on, there is a page to spare, so that a message can start anywhere within the first.
+  static let placeableBytesMin = 64 << 10
+  static let pageBytes = 4 << 10
   /// The maximum amount of unused memory to keep.
   private static let idleBytesMax = 32 << 20
   /// The size of the header before the data, which stores how many bytes are charged to the budget.
@@ -58,7 +61,7 @@ final class MessageMemory: Sendable {
     guard count >= Self.pooledBytesMin else { return ByteStorage(capacity: count) }
     let size = Self.sizeClass(count)
     let base = take(size) + Self.headerBytes
-    return ByteStorage(base: base, capacity: 1 << size) { base, capacity in
+    return ByteStorage(base: base, capacity: Self.capacity(size)) { base, capacity in
       MessageMemory.shared.give(base, capacity)
     }
   }
@@ -73,11 +76,11 @@ final class MessageMemory: Sendable {
   private func take(_ size: Int) -> UnsafeMutableRawPointer {
     let reused = idle.withLock { state -> SendablePointer? in
       guard let base = state.idle.lists[size].popLast() else { return nil }
-      state.idle.bytes -= 1 << size
+      state.idle.bytes -= Self.capacity(size)
       return SendablePointer(base)
     }
     if let reused { return reused.pointer }
-    let fresh = UnsafeMutableRawPointer.allocate(byteCount: Self.headerBytes + (1 << size), alignment: 64)
+    let fresh = UnsafeMutableRawPointer.allocate(byteCount: Self.headerBytes + Self.capacity(size), alignment: 64)
     Self.charged(fresh + Self.headerBytes).initialize(to: 0)
     return fresh
   }
@@ -89,7 +92,7 @@ final class MessageMemory: Sendable {
     let memory = SendablePointer(base - Self.headerBytes)
     let isKept = idle.withLock { state in
       guard state.idle.bytes + capacity <= Self.idleBytesMax else { return false }
-      state.idle.lists[capacity.trailingZeroBitCount].append(memory.pointer)
+      state.idle.lists[Int.bitWidth - 1 - capacity.leadingZeroBitCount].append(memory.pointer)
       state.idle.bytes += capacity
       return true
     }
@@ -98,6 +101,10 @@ final class MessageMemory: Sendable {
 
   private static func charged(_ base: UnsafeMutableRawPointer) -> UnsafeMutablePointer<Int> {
     (base - headerBytes).assumingMemoryBound(to: Int.self)
+  }
+
+  private static func capacity(_ sizeClass: Int) -> Int {
+    1 << sizeClass + (1 << sizeClass >= placeableBytesMin ? pageBytes : 0)
   }
 
   /// The exponent of the smallest power of two that is at least `count`.

@@ -59,6 +59,7 @@ struct OutboundQueue {
 
   /// Discards everything.
   mutating func removeAll() {
+    guard count > 0 else { return }
     hold(-heldBytes)
     items.removeAll(keepingCapacity: true)
     first = 0

@@ -28,6 +28,7 @@ struct WaitingMessages {
   }
 
   mutating func removeAll() {
+    guard messages.capacity > 0 else { return }
     messages = []
     first = 0
     charge(-cost)

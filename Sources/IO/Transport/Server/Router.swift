@@ -32,7 +32,7 @@ public struct Router: Sendable {
     precondition(method.kind == .unary, "\(method.path) is not unary")
     add(method.path) { call, bytes in
       do throws(MessageError) {
-        handler(try Q(decoding: bytes), UnaryCall<R>(call))
+        try call.requests.decode(bytes) { handler($0, UnaryCall<R>(call)) }
       } catch { call.fail(Status(malformed: error)) }
     }
   }

@@ -38,6 +38,10 @@ final class ServerCall {
   var cancelled: ((CallEnd) -> Void)?
   /// Sent before the first message.
   var initialMetadata = Metadata()
+  /// Unary: sent with the status.
+  var trailers = Metadata()
+  /// Unary: whether to compress the response.
+  var isAnswerCompressed = false
 
   init(stream: HTTP2Stream, connection: ServerConnection) {
     self.stream = stream
@@ -46,6 +50,7 @@ final class ServerCall {
   }
 
   var loop: EventLoop { connection.facts.loop }
+  var requests: RequestDecoder { connection.server.requests }
   /// True once the call has been answered.
   var isOver: Bool { isAnswered }
   var isWritable: Bool { stream.isWritable }
@@ -62,6 +67,8 @@ final class ServerCall {
     headers = block
     isAnswered = false
     initialMetadata = Metadata()
+    trailers = Metadata()
+    isAnswerCompressed = false
     let request = RequestFacts(block)
     requestsAreGzip = request.encoding == .gzip
     route = connection.router.routes.find(request.path)

@@ -5,7 +5,7 @@ import Runtime
 final class ServerConnection: HTTP2ConnectionOwner {
   let router: Router
   private(set) var facts: ConnectionFacts
-  private let server: ServerLoop
+  let server: ServerLoop
   /// The trailers of the last successful call, because most calls have the same.
   private var latestTrailers: (metadata: Metadata, block: HeaderBlock)?
   let deadlines: CallDeadlines

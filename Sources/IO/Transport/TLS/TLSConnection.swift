@@ -160,20 +160,30 @@ final class TLSConnection: TCPSocketDelegate {
 
   private func decrypt(_ tls: TLSSession) {
     while phase == .open, let delegate {
-      let target = delegate.placeForPlaintext ?? buffers.plaintext
-      let count = SSL_read(tls.ssl, target.baseAddress, Int32(target.count))
-      guard count > 0 else { return readStopped(tls, count) }
-      let bytes = UnsafeRawBufferPointer(start: target.baseAddress, count: Int(count))
-      if !delegate.plaintextReceived(bytes) { return pumpAndEnd() }
+      guard bio.pointee.inputCount > 0 || SSL_pending(tls.ssl) > 0 else { return setNeedsFlush() }
+      let (bytes, outcome) = read(from: tls, into: delegate.placeForPlaintext)
+      if !bytes.isEmpty, !delegate.plaintextReceived(bytes) { return pumpAndEnd() }
+      switch outcome {
+      case SSL_ERROR_NONE: continue
+      case SSL_ERROR_WANT_READ: return setNeedsFlush()
+      case SSL_ERROR_ZERO_RETURN: return close("the peer closed the connection")
+      default: return fail(tls)
+      }
     }
   }
 
-  private func readStopped(_ tls: TLSSession, _ result: Int32) {
-    switch SSL_get_error(tls.ssl, result) {
-    case SSL_ERROR_WANT_READ: setNeedsFlush()
-    case SSL_ERROR_ZERO_RETURN: close("the peer closed the connection")
-    default: fail(tls)
-    }
+  /// Decrypts as many records as fit into `place`. Without one, decrypts a single record, which may tell where the next
+  /// ones belong. Returns the bytes and OpenSSL's reason for stopping.
+  private func read(
+    from tls: TLSSession, into place: UnsafeMutableRawBufferPointer?
+  ) -> (bytes: UnsafeRawBufferPointer, outcome: Int32) {
+    let target = place ?? buffers.plaintext
+    var (count, outcome) = (0, SSL_ERROR_NONE)
+    repeat {
+      let result = SSL_read(tls.ssl, target.baseAddress! + count, Int32(target.count - count))
+      if result > 0 { count += Int(result) } else { outcome = SSL_get_error(tls.ssl, result) }
+    } while outcome == SSL_ERROR_NONE && place != nil && count < target.count
+    return (UnsafeRawBufferPointer(start: target.baseAddress, count: count), outcome)
   }
 
   /// Sends OpenSSL's alert and closes the connection after a TLS failure.

@@ -216,6 +216,11 @@ final class LeaderLink {
 
   // MARK: What the leader says
 
+  /// Where the message's batches are going to be in their replica's file.
+  func position(for message: NewswireInternalV1.ReplicateResponse) -> Int? {
+    TopicPartition(message.topicID, message.partition).flatMap { followers[$0]?.partition.log.endPosition }
+  }
+
   func received(_ message: NewswireInternalV1.ReplicateResponse, on stream: LeaderStream) {
     guard case .open(let current, _) = state, current === stream, let own,
       let place = TopicPartition(message.topicID, message.partition), let partition = followers[place]?.partition

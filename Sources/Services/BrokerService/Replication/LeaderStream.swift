@@ -14,6 +14,7 @@ final class LeaderStream: ClientStreamHandler {
     let call: ClientStreamCall<NewswireInternalV1.ReplicateRequest, NewswireInternalV1.ReplicateResponse> =
       channel.open(NewswireInternalV1.Replication.replicate, options: CallOptions(waitForReady: true), handler: self)
     self.call = call
+    call.alignPayloads { [weak link] in link?.position(for: $0) }
     call.send(hello)
   }
 
