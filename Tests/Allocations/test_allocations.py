@@ -37,10 +37,10 @@ class Counted(Cluster):
     def allocations(self):
         return int.from_bytes((self.counts / str(self.pid("broker-1"))).read_bytes(), "little")
 
-    def calls(self, records, *words):
-        """Makes calls, 256 at a time, and returns the broker's number of allocations meanwhile."""
+    def calls(self, records, *words, under_way=256):
+        """Makes calls, and returns the broker's number of allocations meanwhile."""
         before = self.allocations()
-        command = [self.binaries / "newswire", "bench", "calls", "--under-way", 256, "--warm-up", 1000]
+        command = [self.binaries / "newswire", "bench", "calls", "--under-way", under_way, "--warm-up", 1000]
         command += ["--records", records, *words, "--output", "json"]
         environment = {**os.environ, **self.settings}
         done = subprocess.run([*map(str, command)], env=environment, capture_output=True, timeout=120, check=False)
@@ -62,18 +62,19 @@ def test_a_call_takes_memory_so_often_and_no_oftener(scratch):
             "produce, acks=1": cluster.each_call("--call", "produce", "--acks", "1"),
             "produce, acks=all": cluster.each_call("--call", "produce", "--acks", "all"),
         }
+        total = cluster.allocations()
     print({name: round(count, 2) for name, count in found.items()})
-    # The measured values are 1.0, 16.4 and 16.5. They grow when writes are batched less.
-    bounds = {"empty": 1.5, "produce, acks=1": 19, "produce, acks=all": 19}
+    # A call itself allocates nothing. Each shared batch and each group of disk writes does, which comes to 0.6 to 0.8 a
+    # call, and more when they are smaller.
+    bounds = {"empty": 0.5, "produce, acks=1": 2, "produce, acks=all": 2}
     assert all(count <= bounds[name] for name, count in found.items()), found
-    # Checks that the counter works: each call is known to allocate at least this much.
-    assert found["produce, acks=all"] > 1
+    assert total > FEW, "the counter does not work"
 
 
 def test_reading_records_that_were_written_one_by_one_copies_no_list_of_them(scratch):
     """A copy for each batch would make the time grow with the square of their number."""
     with Counted(scratch) as cluster:
-        cluster.calls(FEW, "--call", "produce", "--topic", "single", "--partitions", 1)
+        cluster.calls(FEW, "--call", "produce", "--topic", "single", "--partitions", 1, "--acks", "1", under_way=1)
         request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="single", beginning=True)], until_end=True)
         before = cluster.allocations()
         count = sum(len(answer.records) for answer in cluster.broker().Consume(request, timeout=60))

@@ -53,7 +53,9 @@ final class BrokerLane {
   let readAhead = ReadAhead()
   /// Memory for batches built on this lane, in use until they are on disk.
   let batchMemory = ByteCutter()
-  private var awaited = Slots<ProduceOperation>()
+  private var awaited = Slots<any AwaitedProduce>()
+  /// The small writes of this tick.
+  let sharedBatches = SharedBatches()
   private var drained: (() -> Void)?
   private var deadlineTimer: LoopTimer?
   private static let deadlineCheck = Duration.milliseconds(250)
@@ -211,16 +213,20 @@ final class BrokerLane {
     }
   }
 
+  /// What `nextTurn` will return.
+  var comingTurn: Int { (turn + 1) & Int(Int32.max) }
+
   /// The next number of the round-robin counter.
+  @discardableResult
   func nextTurn() -> Int {
-    turn = (turn + 1) & Int(Int32.max)
+    turn = comingTurn
     return turn
   }
 
   // MARK: Produces that are not answered yet
 
   /// Watches the operation's deadline. Pass the result to `stopAwaiting` once it has been answered.
-  func await(_ operation: ProduceOperation) -> Int {
+  func await(_ operation: any AwaitedProduce) -> Int {
     let number = awaited.insert(operation)
     if deadlineTimer == nil {
       deadlineTimer = loop.schedule(every: Self.deadlineCheck) { [self] in expire() }

@@ -10,11 +10,14 @@ final class BrokerLanes: Sendable {
   /// How long this broker may consider itself the leader of its partitions.
   let lease = BrokerLease()
   private let disks: [DiskThreads]
+  /// The loops of `all`. Searching the lanes themselves would touch the reference counts of other cores.
+  private let loops: [ObjectIdentifier]
 
   init(
     _ loops: EventLoopGroup, broker: BrokerID, coordinators: Channel, replication: ReplicationSettings,
     scrub: ScrubSettings, health: DiskHealth, metrics: BrokerMetrics, logger: Logger
   ) {
+    self.loops = loops.loops.map { ObjectIdentifier($0) }
     disks = loops.loops.map { DiskThreads(loop: $0) }
     all = disks.map { [lease] disk in
       let lane = BrokerLane(
@@ -31,8 +34,10 @@ final class BrokerLanes: Sendable {
 
   /// The lane of the loop that this is called on.
   func here(_ loop: EventLoop) -> BrokerLane {
-    for lane in all where lane.loop === loop { return lane.value }
-    preconditionFailure("loop \(loop.name) has no lane")
+    guard let index = loops.firstIndex(of: ObjectIdentifier(loop)) else {
+      preconditionFailure("loop \(loop.name) has no lane")
+    }
+    return all[index].value
   }
 
   /// The lane that owns `place`; the same after a restart with the same number of loops.

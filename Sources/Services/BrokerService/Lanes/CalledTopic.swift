@@ -34,6 +34,11 @@ final class CalledTopic: Sendable {
   /// The leader of an existing partition, or nil if it has none. Avoids copying the partition's state.
   func leader(of partition: PartitionIndex) -> BrokerID? { topic.partitions[Int(partition.rawValue)].leader }
 
+  /// The partition of records with this key.
+  func partition(forKey key: [UInt8]) -> PartitionIndex {
+    Model.partition(forKey: key, partitionCount: Int32(partitionCount))
+  }
+
   /// The next partition in round-robin order, skipping those without a leader.
   func partition(inTurn turn: Int) -> PartitionIndex {
     let count = partitionCount

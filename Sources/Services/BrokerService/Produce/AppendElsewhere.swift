@@ -8,22 +8,24 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
   private var write: BatchesToAppend?
   private let place: TopicPartition
   private let owner: LoopBound<BrokerLane>
-  private let operation: LoopBound<ProduceOperation>
+  private let caller: LoopBound<any AppendCaller>
   private let part: Int
-  /// Nil if the write has no order to keep.
+  /// Both are nil if the write has no order to keep.
+  private let window: ProduceOperation.Window?
   private let convoy: Convoy?
   private var outcome: Result<ProduceAcknowledgement, Refusal>?
 
   init(
     _ write: BatchesToAppend, to place: TopicPartition, _ owner: LoopBound<BrokerLane>,
-    for operation: LoopBound<ProduceOperation>, part: Int, in convoy: Convoy?
+    for caller: LoopBound<any AppendCaller>, part: Int, in window: ProduceOperation.Window?
   ) {
     self.write = write
     self.place = place
     self.owner = owner
-    self.operation = operation
+    self.caller = caller
     self.part = part
-    self.convoy = convoy
+    self.window = window
+    convoy = window?.joinConvoy(to: place)
   }
 
   /// Runs on the partition's loop.
@@ -36,11 +38,24 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
   func appended(_: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
     if case .failure(let refusal) = outcome, refusal.reason.comesBeforeAppending { convoy?.turnBack(refusal) }
     self.outcome = outcome
-    owner.loop.handOver(to: operation.loop) { self.comeBack() }
+    owner.loop.handOver(to: caller.loop) { self.comeBack() }
   }
 
   private func comeBack() {
-    if let outcome = outcome.take() { operation.value.appended(part, outcome) }
-    operation.value.window?.leaveConvoy(to: place)
+    if let outcome = outcome.take() { caller.value.appended(part, outcome) }
+    window?.leaveConvoy(to: place)
+  }
+}
+
+extension BrokerLanes {
+  /// Appends to the replica of `place`, whichever loop owns it. Call it on `loop`, where `caller` is told the outcome.
+  func append(
+    _ write: BatchesToAppend, to place: TopicPartition, from loop: EventLoop, for caller: any AppendCaller,
+    part: Int = 0, in window: ProduceOperation.Window? = nil
+  ) {
+    let owner = owner(of: place)
+    guard owner.loop !== loop else { return owner.value.append(write, to: place, for: caller, part: part) }
+    let append = AppendElsewhere(write, to: place, owner, for: LoopBound(caller, on: loop), part: part, in: window)
+    loop.handOver(to: owner.loop) { append.begin() }
   }
 }

@@ -59,11 +59,9 @@ struct BatchMaker {
     if !writer.isEmpty, writer.sizeInBytes + size > fullBytes { try finish() }
     let target = target(size)
     bytesLeft -= size
-    let headers = record.headers.map { RecordHeader(key: $0.key, value: $0.value) }
-    let isWritten = writer.append(
-      key: record.key, value: record.value, headers: headers,
-      timestamp: record.timestampMs == 0 ? now : Timestamp(record.timestampMs), to: target)
-    guard isWritten else { throw Refusal(.internal, "record \(index) of the request does not fit into a batch") }
+    guard writer.append(record, at: now, to: target) else {
+      throw Refusal(.internal, "record \(index) of the request does not fit into a batch")
+    }
     guard writer.sizeInBytes <= configuration.messageBytesMax else {
       throw ProducePlan.tooLarge(
         "record \(index) of the request takes \(writer.sizeInBytes) bytes as a batch", configuration)
@@ -117,4 +115,19 @@ struct BatchMaker {
     headers.append(writer.finish(batch, codec: configuration.codec, sizeInBytes: count, producer: producer))
     batches.append(ByteSlice(storage, offset: offset, count: count))
   }
+}
+
+extension RecordBatchWriter {
+  /// Appends a record of a request that has arrived at `now`. Returns false and changes nothing if it does not fit.
+  mutating func append(_ record: NewswireV1.Record, at now: Timestamp, to memory: UnsafeMutableRawBufferPointer) -> Bool
+  {
+    append(
+      key: record.key, value: record.value, headers: record.headers.map { RecordHeader(key: $0.key, value: $0.value) },
+      timestamp: record.timestamp(arrivingAt: now), to: memory)
+  }
+}
+
+extension NewswireV1.Record {
+  /// The record's own timestamp, or `now` if it has none.
+  func timestamp(arrivingAt now: Timestamp) -> Timestamp { timestampMs == 0 ? now : Timestamp(timestampMs) }
 }

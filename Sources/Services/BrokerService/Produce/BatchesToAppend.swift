@@ -31,8 +31,16 @@ final class BatchesToAppend: Sendable {
   }
 }
 
-/// The caller of an append. It is told the outcome on the partition's loop.
+/// The caller of an append. It is told the outcome once.
 protocol AppendCaller: AnyObject {
   /// `part` is the number that the caller gave to the append.
   func appended(_ part: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>)
+}
+
+/// Records whose callers wait for an answer. A lane watches their deadline, and does not stop before they are answered.
+protocol AwaitedProduce: AnyObject {
+  /// When the callers are told that the outcome is unknown.
+  var deadline: Instant { get }
+  /// Called when the deadline has passed.
+  func expire()
 }

@@ -6,7 +6,9 @@ internal import Transport
 extension BrokerCalls {
   /// `Produce`: one request, one response.
   func produce(_ request: API.ProduceRequest, _ call: UnaryCall<API.ProduceResponse>) {
-    ProduceOperation.begin(request, for: .call(call), self, on: call.loop)
+    let lane = lanes.here(call.loop)
+    if lane.sharedBatches.add(request, call, self, on: lane) { return }
+    ProduceOperation.begin(request, for: .call(call), self, on: lane.loop)
   }
 
   /// Answers a `Produce`; `node` is the node that the answer comes from.

@@ -130,15 +130,9 @@ struct ProduceForwarding: Sendable {
   }
 
   private func request() -> NewswireV1.ProduceRequest {
-    let wireAcks: NewswireV1.Acks =
-      switch acks {
-      case .none: .none
-      case .leader: .leader
-      case .all: .all
-      }
     let left = GoogleProtobuf.Duration(max(deadline - monotonicNow(), .milliseconds(1)))
     return NewswireV1.ProduceRequest(
-      topicID: place.topic.bytes, partition: place.partition.rawValue, acks: wireAcks, timeout: left,
+      topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire, timeout: left,
       leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
   }
 }

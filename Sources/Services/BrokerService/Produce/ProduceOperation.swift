@@ -12,6 +12,7 @@ internal import Transport
 /// One produce request: planned, handed over to the partitions' logs, answered once. Belongs to the caller's loop.
 final class ProduceOperation {
   private typealias API = NewswireV1
+  typealias Window = ForwardWindow<Part>
 
   /// Where the answer goes.
   enum Caller {
@@ -47,7 +48,7 @@ final class ProduceOperation {
   }
 
   /// The maximum time a produce request may wait.
-  private static let timeoutMax = Duration.seconds(30)
+  static let timeoutMax = Duration.seconds(30)
 
   private let calls: BrokerCalls
   private let caller: Caller
@@ -70,9 +71,9 @@ final class ProduceOperation {
   /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
   private var isHandOverAwaited: Bool
   /// Keeps the order of the stream's writes.
-  let window: ForwardWindow<Part>?
+  private let window: Window?
   /// The places in that window of the parts on their way to other brokers.
-  private var tickets: [Int: ForwardWindow<Part>.Ticket]?
+  private var tickets: [Int: Window.Ticket]?
   /// The number of parts that wait for their turn in the window. The request does not expire meanwhile.
   private var queuedCount = 0
   private var waitingNumber: Int?
@@ -83,14 +84,14 @@ final class ProduceOperation {
   /// Begins `request`. The caller is always answered on its own loop; if the request is refused, possibly at once.
   static func begin(
     _ request: NewswireV1.ProduceRequest, for caller: Caller, _ calls: BrokerCalls, on loop: EventLoop,
-    window: ForwardWindow<Part>? = nil
+    window: Window? = nil
   ) {
     ProduceOperation(request, caller, calls, loop, window).start(request)
   }
 
   private init(
     _ request: NewswireV1.ProduceRequest, _ caller: Caller, _ calls: BrokerCalls, _ loop: EventLoop,
-    _ window: ForwardWindow<Part>?
+    _ window: Window?
   ) {
     self.caller = caller
     self.calls = calls
@@ -148,7 +149,7 @@ final class ProduceOperation {
   /// Called when the deadline has passed: the outcome of unanswered parts is unknown.
   func expire() {
     guard queuedCount == 0 else { return }
-    let refusal = Refusal(.outcomeUnknown, "the records were not acknowledged within \(patience)")
+    let refusal = Refusal.unacknowledged(within: patience)
     guard !answeredParts.isEmpty, let topic else { return finish(.failure(refusal)) }
     for index in parts.indices where !answeredParts.contains(index) { parts[index].error = API.ErrorDetail(refusal) }
     succeed(topic)
@@ -171,13 +172,10 @@ final class ProduceOperation {
       throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only the cluster's nodes write to it")
     }
     if let partition = request.partition { try topic.check(partition) }
-    switch request.acks {
-    case .unspecified, .all: acks = .all
-    case .leader: acks = .leader
-    case .none: acks = .none
-    default:
+    guard let acks = Acks(request.acks) else {
       throw Refusal(.invalidRequest, "there is no acks \(request.acks.rawValue)", field: "acks")
     }
+    self.acks = acks
     if let epoch = request.leaderEpoch, epoch < 0 {
       throw Refusal(.invalidRequest, "leader_epoch is \(epoch)", field: "leader_epoch")
     }
@@ -277,15 +275,10 @@ final class ProduceOperation {
   }
 
   private func append(_ index: Int, _ topic: CalledTopic) {
-    let place = topic.place(writes[index].partition)
-    let owner = calls.lanes.owner(of: place)
     let write = BatchesToAppend(
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
-    guard owner.loop !== loop else { return owner.value.append(write, to: place, for: self, part: index) }
-    let append = AppendElsewhere(
-      write, to: place, owner, for: LoopBound(self, on: loop), part: index, in: window?.joinConvoy(to: place))
-    loop.handOver(to: owner.loop) { append.begin() }
+    calls.lanes.append(write, to: topic.place(writes[index].partition), from: loop, for: self, part: index, in: window)
   }
 
   func appended(_ index: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
@@ -417,7 +410,7 @@ final class ProduceOperation {
   }
 }
 
-extension ProduceOperation: AppendCaller {}
+extension ProduceOperation: AppendCaller, AwaitedProduce {}
 
 extension ProduceOperation {
   /// The response in a stream, where a refusal is a message like any other.
@@ -448,4 +441,31 @@ extension NewswireV1.ProducedPartition {
 extension ErrorReason {
   /// True for refusals made before anything was appended, which another leader may not repeat.
   var comesBeforeAppending: Bool { self == .notLeader || self == .leaderNotAvailable }
+}
+
+extension Acks {
+  /// Nil for a number that the protocol does not have.
+  init?(_ wire: NewswireV1.Acks) {
+    switch wire {
+    case .unspecified, .all: self = .all
+    case .leader: self = .leader
+    case .none: self = .none
+    default: return nil
+    }
+  }
+
+  var wire: NewswireV1.Acks {
+    switch self {
+    case .all: .all
+    case .leader: .leader
+    case .none: .none
+    }
+  }
+}
+
+extension Refusal {
+  /// The answer to a produce request whose time has run out.
+  static func unacknowledged(within patience: Duration) -> Refusal {
+    Refusal(.outcomeUnknown, "the records were not acknowledged within \(patience)")
+  }
 }

@@ -116,7 +116,8 @@ struct ProducePlan: Sendable {
         header = try bytes[range].withUnsafeBytes { bytes throws(RecordBatchError) in
           let batch = try RecordBatchView(bytes)
           try batch.validate(
-            decompressor: allowance.open, requiresKeys: configuration.cleanupPolicy.compacts)
+            decompressor: batch.header.attributes.codec == CompressionCodec.none ? nil : allowance.open,
+            requiresKeys: configuration.cleanupPolicy.compacts)
           return batch.header
         }
       } catch {
@@ -221,9 +222,7 @@ struct ProducePlan: Sendable {
       throw Refusal(.invalidRequest, "a producer's sequence numbers belong to a partition: name it", field: "partition")
     }
     let keyless = topic.partition(inTurn: turn)
-    func partition(of index: Int) -> PartitionIndex {
-      records[index].key.map { Model.partition(forKey: $0, partitionCount: Int32(topic.partitionCount)) } ?? keyless
-    }
+    func partition(of index: Int) -> PartitionIndex { records[index].key.map(topic.partition(forKey:)) ?? keyless }
     let first = partition(of: 0)
     if all.dropFirst().allSatisfy({ partition(of: $0) == first }) {
       return [try write(records, all, isAll: true, to: first, topic.configuration, now, nil, memory)]

@@ -1,0 +1,173 @@
+internal import Bytes
+internal import Compression
+internal import Messages
+internal import Model
+internal import Observability
+internal import Partition
+internal import RecordBatch
+internal import Runtime
+internal import Transport
+
+/// A batch with the records of several `Produce` calls, each of which is told where its own are. Belongs to the calls'
+/// loop, and is reused once they are answered.
+final class SharedBatch {
+  typealias Call = UnaryCall<NewswireV1.ProduceResponse>
+
+  /// What calls must have in common to share a batch.
+  struct Terms {
+    let calls: BrokerCalls
+    let topic: CalledTopic
+    let place: TopicPartition
+    let acks: Acks
+  }
+
+  /// A call's part of the batch.
+  private struct Share {
+    let call: Call
+    let correlationID: Int64
+    /// The positions of its records in the batch.
+    let records: Range<Int>
+    let maxTimestamp: Timestamp
+  }
+
+  private let lane: BrokerLane
+  private var terms: Terms
+  private var shares: [Share] = []
+  private var writer = RecordBatchWriter()
+  /// The batch, and room to spare.
+  private var bytes: [UInt8] = []
+  private var response = NewswireV1.ProduceResponse(partitions: [NewswireV1.ProducedPartition()])
+  private var arrived = Instant(0)
+  /// Its number among the lane's awaited writes; nil once its calls have been answered.
+  private var waitingNumber: Int?
+
+  init(_ terms: Terms, on lane: BrokerLane) {
+    self.terms = terms
+    self.lane = lane
+  }
+
+  var place: TopicPartition { terms.place }
+
+  // MARK: Gathering
+
+  func begin(_ terms: Terms) {
+    self.terms = terms
+    writer = RecordBatchWriter()
+    arrived = lane.loop.now
+    waitingNumber = lane.await(self)
+  }
+
+  /// True if this many bytes of records for the same partition can be added.
+  func takes(_ count: Int, on other: Terms) -> Bool {
+    other.acks == terms.acks && other.calls === terms.calls
+      && writer.sizeInBytes - RecordBatchHeader.byteCount + count <= terms.topic.sharedBytesMax
+  }
+
+  /// Adds the request's records, which take at most `count` bytes.
+  func add(_ request: NewswireV1.ProduceRequest, bytes count: Int, for call: Call, at now: Timestamp) {
+    let missing = writer.sizeInBytes + count - bytes.count
+    if missing > 0 { bytes.append(contentsOf: repeatElement(0, count: missing)) }
+    let first = Int(writer.recordsCount)
+    var newest = Timestamp(.min)
+    bytes.withUnsafeMutableBytes { memory in
+      for record in request.records {
+        let fits = writer.append(record, at: now, to: memory)
+        precondition(fits, "a record is larger than its upper bound")
+        newest = max(newest, record.timestamp(arrivingAt: now))
+      }
+    }
+    shares.append(
+      Share(
+        call: call, correlationID: request.correlationID, records: first..<Int(writer.recordsCount),
+        maxTimestamp: newest))
+  }
+
+  /// Hands the batch to its partition.
+  func append() {
+    let count = writer.sizeInBytes
+    let (storage, offset) = lane.batchMemory.room(for: count)
+    let header = bytes.withUnsafeMutableBytes { memory in
+      defer { (storage.base + offset).copyMemory(from: memory.baseAddress!, byteCount: count) }
+      return writer.finish(memory)
+    }
+    let write = BatchesToAppend(
+      batches: .one(ByteSlice(storage, offset: offset, count: count)), headers: [header], acks: terms.acks,
+      leaderEpoch: nil)
+    terms.calls.lanes.append(write, to: place, from: lane.loop, for: self)
+  }
+
+  // MARK: Answering
+
+  private func acknowledge(_ outcome: ProduceAcknowledgement) {
+    let (calls, topic) = (terms.calls, terms.topic)
+    calls.metrics.produceRequests.add(shares.count)
+    calls.metrics.recordsIn.add(Int(writer.recordsCount))
+    (response.topic, response.topicID) = (topic.name, topic.id)
+    response.partitions[0] = NewswireV1.ProducedPartition(partition: place.partition.rawValue)
+    if terms.acks != .none { response.partitions[0].fill(outcome) }
+    let (base, waited) = (response.partitions[0].baseOffset, lane.loop.now - arrived)
+    let tellsOwnTime = terms.acks != .none && topic.configuration.timestampType == .createTime
+    for index in shares.indices {
+      let records = shares[index].records
+      response.correlationID = shares[index].correlationID
+      response.partitions[0].recordCount = Int32(records.count)
+      if terms.acks != .none { response.partitions[0].baseOffset = base + Int64(records.lowerBound) }
+      if tellsOwnTime { response.partitions[0].timestampMs = shares[index].maxTimestamp.rawValue }
+      calls.metrics.produceTime.observe(waited)
+      shares[index].call.trailers = calls.trailers
+      shares[index].call.reply(response)
+    }
+  }
+
+  private func refuse(_ refusal: Refusal) {
+    let calls = terms.calls
+    calls.metrics.produceRequests.add(shares.count)
+    calls.metrics.produceRefusals.add(shares.count)
+    for share in shares { calls.answer(share.call, .failure(refusal), by: calls.nodeName) }
+  }
+
+  /// Lets each call try on its own, because nothing has been written, and they may fare differently: some may be
+  /// forwarded to a new leader, or fit under a limit that has just been lowered.
+  private func separate(after refusal: Refusal) {
+    var parts = PartsOfRecords(from: .zero, bytesMax: .max)
+    try? bytes.withUnsafeBytes { try parts.add(RecordBatchView(startOf: $0), decompressRecords) }
+    guard let records = parts.finish(at: .zero).first?.records else { return refuse(refusal) }
+    for share in shares {
+      let request = NewswireV1.ProduceRequest(
+        topicID: terms.topic.id, partition: place.partition.rawValue, acks: terms.acks.wire,
+        correlationID: share.correlationID, records: Array(records[share.records]))
+      ProduceOperation.begin(request, for: .call(share.call), terms.calls, on: lane.loop)
+    }
+  }
+
+  private func finish() {
+    shares.removeAll(keepingCapacity: true)
+    if let number = waitingNumber.take() { lane.stopAwaiting(number) }
+  }
+}
+
+extension SharedBatch: AppendCaller, AwaitedProduce {
+  var deadline: Instant { arrived + ProduceOperation.timeoutMax }
+
+  func expire() {
+    refuse(.unacknowledged(within: ProduceOperation.timeoutMax))
+    finish()
+  }
+
+  func appended(_: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
+    guard waitingNumber != nil else { return }
+    switch outcome {
+    case .success(let outcome): acknowledge(outcome)
+    case .failure(let refusal) where refusal.reason.comesBeforeAppending || refusal.reason == .messageTooLarge:
+      separate(after: refusal)
+    case .failure(let refusal): refuse(refusal)
+    }
+    finish()
+    lane.sharedBatches.giveBack(self)
+  }
+}
+
+extension CalledTopic {
+  /// The maximum size of the records in a shared batch. It is small enough to be kept in memory for readers.
+  var sharedBytesMax: Int { min(16 << 10, configuration.messageBytesMax) - RecordBatchHeader.byteCount }
+}

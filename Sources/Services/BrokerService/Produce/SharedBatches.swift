@@ -1,0 +1,108 @@
+internal import Bytes
+internal import Messages
+internal import Model
+internal import Partition
+internal import RecordBatch
+internal import Runtime
+internal import Transport
+
+/// Puts the records of small `Produce` calls that arrive in the same tick into one batch for each partition. Belongs to
+/// a lane's loop.
+///
+/// Many plain clients send one record a call. With a batch each, such a record would bring a header of 61 bytes, and
+/// cost a decision, a disk operation and a checksum on every replica and in every reader. No call waits for others: a
+/// batch is appended when the tick ends.
+///
+/// A call takes part only if nothing speaks against its records, so that it cannot make the others fail. All other
+/// calls are left to `ProduceOperation`, which knows what to tell them.
+final class SharedBatches {
+  private static let requestBytesMax = 4 << 10
+  private static let sparesMax = 64
+  /// How far a timestamp may be ahead of the clock, in milliseconds; far less than a partition accepts.
+  private static let timestampAheadMax: Int64 = 60_000
+
+  /// The batches of this tick, oldest first.
+  private var gathered: [SharedBatch] = []
+  /// The last of them for each partition.
+  private var latest: [TopicPartition: SharedBatch] = [:]
+  private var spares: [SharedBatch] = []
+  /// When the tick's first call arrived.
+  private var now = Timestamp(0)
+
+  /// Adds the request's records to a batch, which will answer the call. Returns false if the request is not fit for that.
+  func add(
+    _ request: NewswireV1.ProduceRequest, _ call: SharedBatch.Call, _ calls: BrokerCalls, on lane: BrokerLane
+  ) -> Bool {
+    guard request.isPlain, !lane.isStopping, let acks = Acks(request.acks),
+      let topic = try? lane.topic(called: request.topic, id: request.topicID), topic.sharesBatches
+    else { return false }
+    if gathered.isEmpty { now = wallClock() }
+    guard let bytes = size(of: request.records, in: topic), let partition = partition(of: request, topic, lane),
+      topic.leader(of: partition) == calls.id
+    else { return false }
+    lane.nextTurn()
+    let terms = SharedBatch.Terms(calls: calls, topic: topic, place: topic.place(partition), acks: acks)
+    batch(for: bytes, terms, on: lane).add(request, bytes: bytes, for: call, at: now)
+    return true
+  }
+
+  /// An upper bound for the size of the records; nil if they are too large or might be refused.
+  private func size(of records: [NewswireV1.Record], in topic: CalledTopic) -> Int? {
+    let bytesMax = min(Self.requestBytesMax, topic.sharedBytesMax)
+    var bytes = 0
+    for index in records.indices {
+      bytes += BatchMaker.sizeMax(records[index])
+      guard bytes <= bytesMax, 0...now.rawValue + Self.timestampAheadMax ~= records[index].timestampMs,
+        records[index].key != nil || !topic.configuration.cleanupPolicy.compacts
+      else { return nil }
+    }
+    return bytes
+  }
+
+  /// The partition of all the records; nil if it does not exist, or they may go to several.
+  private func partition(
+    of request: NewswireV1.ProduceRequest, _ topic: CalledTopic, _ lane: BrokerLane
+  ) -> PartitionIndex? {
+    if let partition = request.partition {
+      return (0..<topic.partitionCount).contains(Int(partition)) ? PartitionIndex(partition) : nil
+    }
+    if request.records.allSatisfy({ $0.key == nil }) { return topic.partition(inTurn: lane.comingTurn) }
+    return request.records.count == 1 ? request.records[0].key.map(topic.partition(forKey:)) : nil
+  }
+
+  private func batch(for bytes: Int, _ terms: SharedBatch.Terms, on lane: BrokerLane) -> SharedBatch {
+    if let batch = latest[terms.place], batch.takes(bytes, on: terms) { return batch }
+    if gathered.isEmpty {
+      let me = LoopBound(self, on: lane.loop)
+      lane.loop.handOver(to: lane.loop) { me.value.appendAll() }
+    }
+    let batch = spares.popLast() ?? SharedBatch(terms, on: lane)
+    batch.begin(terms)
+    gathered.append(batch)
+    latest[terms.place] = batch
+    return batch
+  }
+
+  private func appendAll() {
+    for batch in gathered { latest[batch.place] = nil }
+    for batch in gathered { batch.append() }
+    gathered.removeAll(keepingCapacity: true)
+  }
+
+  /// Takes back a batch that has answered all its calls.
+  func giveBack(_ batch: SharedBatch) {
+    if spares.count < Self.sparesMax { spares.append(batch) }
+  }
+}
+
+extension NewswireV1.ProduceRequest {
+  /// True if it has plain records, and asks for nothing that concerns a whole batch.
+  fileprivate var isPlain: Bool {
+    !records.isEmpty && batches.count == 0 && producer == nil && leaderEpoch == nil && writerEpoch == nil
+      && timeout == nil && transactionalID.isEmpty
+  }
+}
+
+extension CalledTopic {
+  fileprivate var sharesBatches: Bool { !isInternal && configuration.codec == .none }
+}

@@ -1,0 +1,130 @@
+"""Small `Produce` calls that arrive together share a batch. Each caller still gets the answer for its own records."""
+
+import threading
+import time
+
+import grpc
+import pytest
+
+from Harness import stubs
+from Harness.cluster import Cluster, until
+from Harness.stubs import broker, types
+from test_failover import active, partition
+from test_records import read, record
+
+
+@pytest.fixture
+def three_brokers(tmp_path):
+    with Cluster(tmp_path, "--brokers", "3") as running:
+        until("three brokers", lambda: len(active(running)) == 3)
+        yield running
+
+
+def at_once(stub, requests):
+    """Makes the calls, 500 at a time. Returns the answer or the error of each."""
+    outcomes = []
+    for start in range(0, len(requests), 500):
+        calls = [stub.Produce.future(request, timeout=30) for request in requests[start : start + 500]]
+        outcomes += [call.exception() or call.result() for call in calls]
+    return outcomes
+
+
+def by_place(cluster, topic):
+    return {(answer.partition, r.offset): r for answer in read(cluster, topic) for r in answer.records}
+
+
+def batch_sizes(cluster, topic):
+    data = b"".join(answer.batches for answer in read(cluster, topic, types.RECORDS_FORM_BATCHES))
+    sizes = []
+    while sum(sizes) < len(data):
+        sizes.append(12 + int.from_bytes(data[sum(sizes) + 8 : sum(sizes) + 12], "big"))
+    return sizes
+
+
+def test_each_caller_is_told_where_its_own_records_are(cluster, name):
+    cluster.create_topic(name, partitions=3)
+
+    def request(n):
+        headers = [types.Header(key="n", value=b"%d" % n)] * (n % 2)
+        key = b"key %d" % n if n % 3 == 0 else None
+        records = [record(b"%d.%d" % (n, i), key, timestamp_ms=1000 + 7 * n - i, headers=headers) for i in range(1 + n % 4)]
+        acks = broker.ACKS_LEADER if n % 50 == 0 else broker.ACKS_ALL
+        return broker.ProduceRequest(
+            topic=name, partition=n % 3 if n % 5 == 0 else None, records=records, correlation_id=n, acks=acks
+        )
+
+    requests = [request(n) for n in range(2000)]
+    answers = at_once(cluster.broker(), requests)
+    found = by_place(cluster, name)
+    assert len(found) == sum(len(request.records) for request in requests)
+    for request, answer in zip(requests, answers, strict=True):
+        (part,) = answer.partitions
+        assert (answer.correlation_id, answer.topic, part.record_count) == (request.correlation_id, name, len(request.records))
+        assert part.timestamp_ms == request.records[0].timestamp_ms
+        assert part.partition == request.partition or not request.HasField("partition")
+        assert part.replicas_synced == 1 or request.acks == broker.ACKS_LEADER
+        for offset, written in enumerate(request.records, part.base_offset):
+            written.offset = offset
+            assert found[part.partition, offset] == written
+
+
+def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name):
+    cluster.create_topic(name, **{"max.message.bytes": "2000"})
+    done = cluster.run("bench", "calls", "--call", "produce", "--topic", name, "--records", "3000", "--warm-up", "0")
+    assert done.returncode == 0, done.stderr
+    sizes = batch_sizes(cluster, name)
+    assert len(by_place(cluster, name)) == 3000
+    assert len(sizes) < 1500 and max(sizes) <= 2000
+
+
+def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name):
+    cluster.create_topic(name, **{"cleanup.policy": "compact"})
+    tomorrow = int(time.time() + 86_400) * 1000
+    wrong = [record(b"no key"), record(b"", b"k", timestamp_ms=-5), record(b"", b"k", timestamp_ms=tomorrow)]
+    records = [wrong[n % 3] if n % 7 == 0 else record(b"%d" % n, b"%d" % n) for n in range(1000)]
+    answers = at_once(cluster.broker(), [broker.ProduceRequest(topic=name, records=[r]) for r in records])
+    refused = {n: stubs.error_info(error).reason for n, error in enumerate(answers) if isinstance(error, grpc.RpcError)}
+    assert refused == dict.fromkeys(range(0, 1000, 7), "INVALID_REQUEST")
+    assert sorted(int(r.value) for r in by_place(cluster, name).values()) == [n for n in range(1000) if n % 7]
+
+
+def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, name):
+    cluster.create_topic(name, **{"message.timestamp.type": "LogAppendTime"})
+    requests = [broker.ProduceRequest(topic=name, records=[record(b"", timestamp_ms=5)])] * 200
+    parts = [answer.partitions[0] for answer in at_once(cluster.broker(), requests)]
+    found = by_place(cluster, name)
+    assert all(5 < part.timestamp_ms == found[0, part.base_offset].timestamp_ms for part in parts)
+
+
+def test_calls_whose_batch_meets_a_handover_go_on_to_the_next_leader(three_brokers, name):
+    cluster = three_brokers
+    cluster.create_topic(name, on=(1, 2, 3))
+    until("all replicas in sync", lambda: len(partition(cluster, name).in_sync_replicas) == 3, 60)
+    answers, done = [], threading.Event()
+
+    def write():
+        while not done.is_set():
+            values = range(len(answers), len(answers) + 100)
+            requests = [broker.ProduceRequest(topic=name, records=[record(b"%d" % n)]) for n in values]
+            answers.extend(at_once(cluster.broker(1), requests))
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        for replicas in ((2, 3), (1,), (3, 2), (1,)):
+            until("records flow", lambda count=len(answers): len(answers) > count + 300)
+            move = stubs.coordinator.ReassignPartitionsRequest()
+            move.partitions.add(topic=name, partition=0, replicas=replicas)
+            cluster.coordinator().ReassignPartitions(move, timeout=30)
+            until("the move", lambda replicas=replicas: tuple(partition(cluster, name).replicas) == replicas, 60)
+    finally:
+        done.set()
+        writer.join()
+    found = {offset: int(r.value) for (_, offset), r in by_place(cluster, name).items()}
+    assert len(set(found.values())) == len(found), "a record was written twice"
+    for n, answer in enumerate(answers):
+        if isinstance(answer, grpc.RpcError):
+            # Only a write that was under way at the very moment may be left in doubt.
+            assert stubs.error_info(answer).reason == "OUTCOME_UNKNOWN", answer
+        else:
+            assert found[answer.partitions[0].base_offset] == n
