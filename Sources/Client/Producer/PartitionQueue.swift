@@ -1,4 +1,5 @@
 internal import Bytes
+internal import CShims
 internal import Model
 internal import RecordBatch
 
@@ -15,6 +16,8 @@ struct PartitionQueue {
     let ordinal: Int64
     let openedAt: Instant
   }
+
+  private static let prefetchBytes = 2 << 10
 
   let topic: String
   let partition: Int32
@@ -125,7 +128,14 @@ struct PartitionQueue {
       return false
     }
     nextNumber += 1
+    prefetch(after: start + open!.writer.sizeInBytes, count: value?.count ?? 0)
     return true
+  }
+
+  /// Loads the memory for the next records while the caller prepares them. It has long left the processor's cache.
+  private func prefetch(after end: Int, count: Int) {
+    let ahead = chunk!.base + end + Self.prefetchBytes
+    for line in stride(from: -min(count, Self.prefetchBytes), to: 0, by: 64) { newswire_prefetch(ahead + line) }
   }
 
   private mutating func makeChunk(

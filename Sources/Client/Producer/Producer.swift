@@ -30,7 +30,7 @@ public final class Producer: Sendable {
   init(cluster: Cluster, options: ProducerOptions) {
     self.cluster = cluster
     self.options = options
-    shared = ProducerShared(options: options)
+    shared = ProducerShared(options: options, loop: cluster.loop)
     let sender = LoopBound(
       ProduceSender(link: cluster.link, loop: cluster.loop, shared: shared, options: options), on: cluster.loop)
     self.sender = sender

@@ -9,8 +9,9 @@ final class ProducerShared: Sendable {
   let pool: BufferPool
   private let intake: Mutex<ProducerIntake>
 
-  init(options: ProducerOptions) {
-    pool = BufferPool(bytesMax: max(options.bufferBytes, 1 << 20)) { [gate] in gate.open() }
+  init(options: ProducerOptions, loop: EventLoop) {
+    // Acknowledgements come in bursts. Waiting tasks are woken behind one, not for each buffer that it frees.
+    pool = BufferPool(bytesMax: max(options.bufferBytes, 1 << 20)) { [gate] in loop.execute { gate.open() } }
     intake = Mutex(ProducerIntake(accumulator: RecordAccumulator(limits: options.limits, pool: pool)))
   }
 
