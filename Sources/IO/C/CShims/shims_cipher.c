@@ -1,3 +1,4 @@
+#define _GNU_SOURCE 1
 #include "shims_cipher.h"
 
 #include <openssl/core_dispatch.h>
@@ -20,9 +21,11 @@ static pthread_once_t once = PTHREAD_ONCE_INIT;
 #define NO_COMPAT_IMB_API_053
 #include <dlfcn.h>
 #include <intel-ipsec-mb.h>
+#include <link.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #define LIBRARY_NAME "Intel Multi-Buffer Crypto " IMB_VERSION_STR
 
@@ -200,6 +203,18 @@ static int start_provider(const OSSL_CORE_HANDLE *core, const OSSL_DISPATCH *giv
   return 1;
 }
 
+/// Unmaps the pages of the code that contains `function`; those that are needed come back. The library's self-test
+/// touches megabytes of algorithms that are never used again.
+static int release_code(struct dl_phdr_info *object, size_t size, void *function) {
+  for (const ElfW(Phdr) *segment = object->dlpi_phdr; segment < object->dlpi_phdr + object->dlpi_phnum; segment++) {
+    const uintptr_t start = object->dlpi_addr + segment->p_vaddr;
+    if (segment->p_type != PT_LOAD || (uintptr_t)function - start >= segment->p_memsz) continue;
+    madvise((void *)start, segment->p_memsz, MADV_DONTNEED);
+    return 1;
+  }
+  return 0;
+}
+
 /// Loads the library and lets it choose its functions for this processor. False if it is missing, is another version
 /// than its header, or has failed its self-test.
 static bool load_algorithms(void) {
@@ -221,6 +236,7 @@ static bool load_algorithms(void) {
   const uint64_t needed = IMB_CPUFLAGS_SSE | IMB_FEATURE_SELF_TEST_PASS;
   const bool works = (all->features & needed) == needed;
   free_mb_mgr(all);
+  dl_iterate_phdr(release_code, (void *)aes128.expand);
   return works;
 }
 
