@@ -16,11 +16,14 @@
 static OSSL_LIB_CTX *library;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-// The library exists only for x86-64, and later versions of OpenSSL contain its code.
-#if __has_include(<intel-ipsec-mb.h>) && OPENSSL_VERSION_MAJOR == 3 && OPENSSL_VERSION_MINOR == 0
+#if __has_include(<intel-ipsec-mb.h>)
 #define NO_COMPAT_IMB_API_053
-#include <dlfcn.h>
 #include <intel-ipsec-mb.h>
+#endif
+
+// The library exists only for x86-64, and has had a self-test since 1.3. Later versions of OpenSSL contain its code.
+#if defined(IMB_FEATURE_SELF_TEST_PASS) && OPENSSL_VERSION_MAJOR == 3 && OPENSSL_VERSION_MINOR == 0
+#include <dlfcn.h>
 #include <link.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -45,7 +48,7 @@ static Algorithm aes128, aes256;
 /// One direction of a connection. It accepts only the order in which TLS 1.3 processes a record: nonce, header,
 /// content, end. So no nonce is used twice.
 typedef struct {
-  struct gcm_key_data key;
+  _Alignas(64) struct gcm_key_data key;
   struct gcm_context_data record;
   const Algorithm *algorithm;
   enum { AWAITS_NONCE, AWAITS_HEADER, AWAITS_CONTENT } stage;
@@ -240,10 +243,15 @@ static bool load_algorithms(void) {
   return works;
 }
 
+static int is_ordinary(OSSL_PROVIDER *provider, void *unused) {
+  const char *name = OSSL_PROVIDER_get0_name(provider);
+  return strcmp(name, "default") == 0 || strcmp(name, "base") == 0 || strcmp(name, "legacy") == 0;
+}
+
 static void prepare(void) {
-  // A machine that is configured for FIPS keeps its certified module.
+  // A machine that is configured for FIPS or for other providers keeps its choice.
   OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
-  if (EVP_default_properties_is_fips_enabled(NULL) || OSSL_PROVIDER_available(NULL, "fips")) return;
+  if (EVP_default_properties_is_fips_enabled(NULL) || !OSSL_PROVIDER_do_all(NULL, is_ordinary, NULL)) return;
   OSSL_LIB_CTX *own = load_algorithms() ? OSSL_LIB_CTX_new() : NULL;
   if (own && OSSL_PROVIDER_add_builtin(own, PROVIDER, start_provider) && OSSL_PROVIDER_load(own, "default") &&
       OSSL_PROVIDER_load(own, PROVIDER)) {
