@@ -1,5 +1,8 @@
 """Small `Produce` calls that arrive together share a batch. Each caller still gets the answer for its own records."""
 
+import contextlib
+import os
+import signal
 import threading
 import time
 
@@ -20,11 +23,23 @@ def three_brokers(tmp_path):
         yield running
 
 
-def at_once(stub, requests):
+@contextlib.contextmanager
+def held(cluster):
+    """Suspends the broker, so that it finds all calls made meanwhile at once."""
+    os.kill(cluster.pid("broker-1"), signal.SIGSTOP)
+    try:
+        yield
+        time.sleep(0.1)
+    finally:
+        os.kill(cluster.pid("broker-1"), signal.SIGCONT)
+
+
+def at_once(cluster, requests):
     """Makes the calls, 500 at a time. Returns the answer or the error of each."""
-    outcomes = []
+    stub, outcomes = cluster.broker(), []
     for start in range(0, len(requests), 500):
-        calls = [stub.Produce.future(request, timeout=30) for request in requests[start : start + 500]]
+        with held(cluster):
+            calls = [stub.Produce.future(request, timeout=30) for request in requests[start : start + 500]]
         outcomes += [call.exception() or call.result() for call in calls]
     return outcomes
 
@@ -54,9 +69,10 @@ def test_each_caller_is_told_where_its_own_records_are(cluster, name):
         )
 
     requests = [request(n) for n in range(2000)]
-    answers = at_once(cluster.broker(), requests)
+    answers = at_once(cluster, requests)
     found = by_place(cluster, name)
     assert len(found) == sum(len(request.records) for request in requests)
+    assert len(batch_sizes(cluster, name)) < len(requests) / 2
     for request, answer in zip(requests, answers, strict=True):
         (part,) = answer.partitions
         assert (answer.correlation_id, answer.topic, part.record_count) == (request.correlation_id, name, len(request.records))
@@ -82,16 +98,27 @@ def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name):
     tomorrow = int(time.time() + 86_400) * 1000
     wrong = [record(b"no key"), record(b"", b"k", timestamp_ms=-5), record(b"", b"k", timestamp_ms=tomorrow)]
     records = [wrong[n % 3] if n % 7 == 0 else record(b"%d" % n, b"%d" % n) for n in range(1000)]
-    answers = at_once(cluster.broker(), [broker.ProduceRequest(topic=name, records=[r]) for r in records])
+    answers = at_once(cluster, [broker.ProduceRequest(topic=name, records=[r]) for r in records])
     refused = {n: stubs.error_info(error).reason for n, error in enumerate(answers) if isinstance(error, grpc.RpcError)}
     assert refused == dict.fromkeys(range(0, 1000, 7), "INVALID_REQUEST")
     assert sorted(int(r.value) for r in by_place(cluster, name).values()) == [n for n in range(1000) if n % 7]
 
 
+def test_a_call_that_cannot_share_does_not_overtake_one_that_does(cluster, topic):
+    stub, calls = cluster.broker(), []
+    requests = [broker.ProduceRequest(topic=topic, records=[record(bytes(size))]) for size in (1, 5000, 1, 5000)]
+    stub.Produce(requests[0], timeout=30)
+    with held(cluster):
+        for request in requests:
+            calls.append(stub.Produce.future(request, timeout=30))
+            time.sleep(0.1)
+    assert [call.result().partitions[0].base_offset for call in calls] == [1, 2, 3, 4]
+
+
 def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, name):
     cluster.create_topic(name, **{"message.timestamp.type": "LogAppendTime"})
     requests = [broker.ProduceRequest(topic=name, records=[record(b"", timestamp_ms=5)])] * 200
-    parts = [answer.partitions[0] for answer in at_once(cluster.broker(), requests)]
+    parts = [answer.partitions[0] for answer in at_once(cluster, requests)]
     found = by_place(cluster, name)
     assert all(5 < part.timestamp_ms == found[0, part.base_offset].timestamp_ms for part in parts)
 
@@ -100,13 +127,14 @@ def test_calls_whose_batch_meets_a_handover_go_on_to_the_next_leader(three_broke
     cluster = three_brokers
     cluster.create_topic(name, on=(1, 2, 3))
     until("all replicas in sync", lambda: len(partition(cluster, name).in_sync_replicas) == 3, 60)
-    answers, done = [], threading.Event()
+    stub, answers, done = cluster.broker(1), [], threading.Event()
 
     def write():
         while not done.is_set():
             values = range(len(answers), len(answers) + 100)
             requests = [broker.ProduceRequest(topic=name, records=[record(b"%d" % n)]) for n in values]
-            answers.extend(at_once(cluster.broker(1), requests))
+            calls = [stub.Produce.future(request, timeout=30) for request in requests]
+            answers.extend(call.exception() or call.result() for call in calls)
 
     writer = threading.Thread(target=write)
     writer.start()

@@ -375,6 +375,7 @@ final class BrokerLane {
     isStopping = true
     scrubber.stop()
     replication.close()
+    sharedBatches.close()
     let closing = replicas
     partitions = [:]
     var left = closing.count

@@ -1,4 +1,5 @@
 internal import ClusterMetadata
+internal import Messages
 internal import Model
 
 /// A topic named in a request, with the fields that answers need in the form they need.
@@ -34,9 +35,15 @@ final class CalledTopic: Sendable {
   /// The leader of an existing partition, or nil if it has none. Avoids copying the partition's state.
   func leader(of partition: PartitionIndex) -> BrokerID? { topic.partitions[Int(partition.rawValue)].leader }
 
-  /// The partition of records with this key.
-  func partition(forKey key: [UInt8]) -> PartitionIndex {
-    Model.partition(forKey: key, partitionCount: Int32(partitionCount))
+  /// The partition of a record with this key; `keyless` is that of records without one.
+  func partition(forKey key: [UInt8]?, keyless: PartitionIndex) -> PartitionIndex {
+    key.map { Model.partition(forKey: $0, partitionCount: Int32(partitionCount)) } ?? keyless
+  }
+
+  /// The partition of all the records, of which there must be at least one; nil if they go to several.
+  func partition(ofAll records: [NewswireV1.Record], keyless: PartitionIndex) -> PartitionIndex? {
+    let first = partition(forKey: records[0].key, keyless: keyless)
+    return records.dropFirst().allSatisfy { partition(forKey: $0.key, keyless: keyless) == first } ? first : nil
   }
 
   /// The next partition in round-robin order, skipping those without a leader.

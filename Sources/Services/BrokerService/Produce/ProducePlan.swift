@@ -222,11 +222,10 @@ struct ProducePlan: Sendable {
       throw Refusal(.invalidRequest, "a producer's sequence numbers belong to a partition: name it", field: "partition")
     }
     let keyless = topic.partition(inTurn: turn)
-    func partition(of index: Int) -> PartitionIndex { records[index].key.map(topic.partition(forKey:)) ?? keyless }
-    let first = partition(of: 0)
-    if all.dropFirst().allSatisfy({ partition(of: $0) == first }) {
-      return [try write(records, all, isAll: true, to: first, topic.configuration, now, nil, memory)]
+    if let partition = topic.partition(ofAll: records, keyless: keyless) {
+      return [try write(records, all, isAll: true, to: partition, topic.configuration, now, nil, memory)]
     }
+    func partition(of index: Int) -> PartitionIndex { topic.partition(forKey: records[index].key, keyless: keyless) }
     var writes: [PartitionWrite] = []
     for (partition, indexes) in Dictionary(grouping: all, by: partition(of:)).sorted(by: { $0.key < $1.key }) {
       writes.append(try write(records, indexes, isAll: false, to: partition, topic.configuration, now, nil, memory))

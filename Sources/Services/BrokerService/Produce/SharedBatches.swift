@@ -59,15 +59,14 @@ final class SharedBatches {
     return bytes
   }
 
-  /// The partition of all the records; nil if it does not exist, or they may go to several.
+  /// The partition of all the records; nil if it does not exist, or they go to several.
   private func partition(
     of request: NewswireV1.ProduceRequest, _ topic: CalledTopic, _ lane: BrokerLane
   ) -> PartitionIndex? {
     if let partition = request.partition {
       return (0..<topic.partitionCount).contains(Int(partition)) ? PartitionIndex(partition) : nil
     }
-    if request.records.allSatisfy({ $0.key == nil }) { return topic.partition(inTurn: lane.comingTurn) }
-    return request.records.count == 1 ? request.records[0].key.map(topic.partition(forKey:)) : nil
+    return topic.partition(ofAll: request.records, keyless: topic.partition(inTurn: lane.comingTurn))
   }
 
   private func batch(for bytes: Int, _ terms: SharedBatch.Terms, on lane: BrokerLane) -> SharedBatch {
@@ -83,7 +82,8 @@ final class SharedBatches {
     return batch
   }
 
-  private func appendAll() {
+  /// Appends the batches gathered so far.
+  func appendAll() {
     for batch in gathered { latest[batch.place] = nil }
     for batch in gathered { batch.append() }
     gathered.removeAll(keepingCapacity: true)
@@ -93,6 +93,9 @@ final class SharedBatches {
   func giveBack(_ batch: SharedBatch) {
     if spares.count < Self.sparesMax { spares.append(batch) }
   }
+
+  /// Frees the spare batches, which refer to the lane.
+  func close() { spares = [] }
 }
 
 extension NewswireV1.ProduceRequest {
