@@ -12,7 +12,7 @@ from pathlib import Path
 import grpc
 import pytest
 
-from Harness import stubs
+from Harness import kafka, stubs
 from Harness.cluster import Cluster, until
 from Harness.stubs import broker, types
 from test_producers import Numbered
@@ -183,3 +183,28 @@ def test_rot_in_every_replica_at_different_places(cluster, name, holders):
 
     until("all replicas are whole", is_repaired, 40)
     until("a write", lambda: wrote(cluster, broker.ProduceRequest(topic=name, records=[types.Record(value=b"more")])))
+
+
+@pytest.fixture(scope="module")
+def alone(tmp_path_factory):
+    """One broker, whose scrub comes too late."""
+    with Cluster(tmp_path_factory.mktemp("alone"), environment={"NEWSWIRE_RETENTION_CHECK_INTERVAL": "1d"}) as running:
+        yield running
+
+
+@pytest.mark.parametrize("place", [7, 15, 40, 50_000], ids=["offset", "leader epoch", "header", "value"])
+def test_a_batch_that_has_rotted_in_the_page_cache_is_not_served(alone, name, refused, place):
+    topic = uuid.UUID(bytes=alone.create_topic(name).topic_id)
+    batch = kafka.encode([kafka.Record(bytes(100_000))])
+    for _ in range(3):
+        alone.broker().Produce(broker.ProduceRequest(topic=name, partition=0, batches=batch), timeout=20)
+    (file,) = Path(alone.data).rglob(f"{topic}-0/*.log")
+    with open(file, "r+b") as log:
+        os.pwrite(log.fileno(), bytes([os.pread(log.fileno(), 1, len(batch) + place)[0] ^ 2]), len(batch) + place)
+
+    start = broker.ConsumePartition(topic=name, beginning=True)
+    request = broker.ConsumeRequest(partitions=[start], until_end=True, form=types.RECORDS_FORM_BATCHES)
+    served = []
+    _, reason, _ = refused(lambda: served.extend(answer.batches for answer in alone.broker().Consume(request, timeout=20)))
+    assert reason == "DATA_CORRUPT"
+    assert len(b"".join(served)) == len(batch)

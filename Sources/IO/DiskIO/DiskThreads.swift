@@ -20,12 +20,16 @@ public final class DiskThreads: Sendable {
   /// Operations collected in this tick.
   private let gathering: LoopBound<Gathering>
 
+  private static let scratchBytes = 4 << 20
+
   /// State of the current tick. Belongs to the loop.
   private final class Gathering {
     /// The folders whose logs have operations to hand over.
     var folders: [FolderThreads] = []
     /// Memory for stamped batch headers.
     let heads = ByteCutter()
+    /// Allocated on first use.
+    var scratch: ByteStorage?
     /// The rules of the log configured last. The next log is likely to share them.
     var rules = LogRules(LogConfiguration())
   }
@@ -75,6 +79,14 @@ public final class DiskThreads: Sendable {
     guard !gathering.folders.isEmpty else { return }
     for folder in gathering.folders { folder.handOver() }
     gathering.folders.removeAll(keepingCapacity: true)
+  }
+
+  /// Memory that is valid until the next call; nil for more than a reader usually gets. Call it on the loop.
+  func scratch(_ count: Int) -> UnsafeMutableRawBufferPointer? {
+    guard count <= Self.scratchBytes else { return nil }
+    let scratch = gathering.value.scratch ?? ByteStorage(capacity: Self.scratchBytes)
+    gathering.value.scratch = scratch
+    return UnsafeMutableRawBufferPointer(start: scratch.base, count: count)
   }
 
   /// Copies the first bytes of a batch, so that they can be changed.

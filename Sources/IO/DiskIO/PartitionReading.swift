@@ -56,11 +56,12 @@ extension PartitionLog {
   /// Reads whole batches from `offset` on, if their position is known and they are in memory. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
   ///
-  /// `checked` forces a check of the batches' checksums. `deleted` includes deleted records that still exist. Without
-  /// `tail`, the bytes come from the file even if the log has them in memory.
+  /// `checked` forces a lookup, which checks the batches. `verified` checks those in the page cache at once, for a caller
+  /// that will not look at them. `deleted` includes deleted records that still exist. Without `tail`, the bytes come
+  /// from the file even if the log has them in memory.
   public func read(
     from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, deleted: Bool = false,
-    checked: Bool = false, tail usesTail: Bool = true
+    checked: Bool = false, verified: Bool = false, tail usesTail: Bool = true
   ) throws(LogFailure) -> LogReadAnswer {
     switch log.read(
       from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: checked)
@@ -74,7 +75,7 @@ extension PartitionLog {
       if usesTail, let read = readTail(batches, from: offset, below: limit) { return .read(read) }
       let read = try Self.read(batches, files)
       guard case .file(let range) = read.batches else { return .read(read) }
-      if !SystemCalls.isInMemory(range),
+      if !SystemCalls.isInMemory(range) || verified && !areIntact(batches, at: range),
         case .lookUp(let search) = log.read(
           from: offset, bytesMax: bytesMax, below: limit, hint: batches.first, deleted: deleted, checked: true)
       {
@@ -86,6 +87,22 @@ extension PartitionLog {
       }
       return .read(read)
     }
+  }
+
+  /// True if the batches, which must be in the page cache, are what was written. Otherwise only a lookup can tell.
+  private func areIntact(_ batches: FoundBatches, at range: FileRange) -> Bool {
+    guard let bytes = thread.scratch(range.count),
+      (try? SystemCalls.read(range.file, at: range.offset, into: bytes, name: "a segment")) == range.count
+    else { return false }
+    var sequence = RecordBatchSequence(UnsafeRawBufferPointer(bytes))
+    var expected = batches.start.offset
+    while let batch = try? sequence.next() {
+      guard batch.header.baseOffset == expected, batch.header.leaderEpoch == log.epochs.epoch(at: expected),
+        (try? batch.validateChecksum()) != nil
+      else { return false }
+      expected = batch.header.nextOffset
+    }
+    return sequence.position == range.count && expected == batches.nextOffset
   }
 
   /// Evicts what a reader of old records has left in the page cache. `isInMemory` tells whether another position in the

@@ -253,9 +253,8 @@ extension NewswireV1 {
     public var isolationLevel: NewswireV1.IsolationLevel = .init(rawValue: 0)
     /// The caller's rack or zone, to allow reading from a replica there. Empty, or with until_end: read from the leader.
     public var rack: String = ""
-    /// Verify each batch's checksum on the broker before sending it. Normally only the client does so, unless the form is
-    /// structured. A client that receives a corrupt batch should retry with this set: the broker then detects the damage,
-    /// and another replica is read.
+    /// Read and verify each batch anew, also those that the broker has in memory. The broker verifies all that it reads
+    /// from a file anyway. A client that receives a corrupt batch all the same should retry with this set.
     public var checked: Bool = false
 
     /// The message with every field at its default.
@@ -413,7 +412,7 @@ extension NewswireV1 {
     public var isolationLevel: NewswireV1.IsolationLevel = .init(rawValue: 0)
     /// The caller's rack or zone, to allow reading from a replica there. Empty: read from the leader.
     public var rack: String = ""
-    /// Verify each batch's checksum on the broker before sending it, as in ConsumeRequest.
+    /// Read and verify each batch anew, as in ConsumeRequest.
     public var checked: Bool = false
 
     /// The message with every field at its default.

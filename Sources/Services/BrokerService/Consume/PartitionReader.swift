@@ -29,7 +29,7 @@ struct ReadWishes: Sendable {
   var leaderKnownAs: LeaderEpoch?
   /// The caller's rack. A replica there may be read instead of the leader. If empty, the leader is read.
   var rack = ""
-  /// True if nothing may be sent without verifying its checksum.
+  /// True if the caller has received corrupt batches, so that nothing may be sent without a lookup in the file.
   var isChecked = false
   /// True if a follower may be read.
   var mayFollow: Bool { !rack.isEmpty }
@@ -137,8 +137,9 @@ final class PartitionReader {
       let read: LogReadAnswer
       do throws(LogFailure) {
         read = try partition.log.read(
-          from: position, bytesMax: bytesMax, below: bounds.limit, hint: hint, checked: wishes.isChecked || isSuspicious
-        )
+          from: position, bytesMax: bytesMax, below: bounds.limit, hint: hint,
+          checked: wishes.isChecked || isSuspicious,
+          verified: !wishes.isStructured)
       } catch { throw partition.refusal(error) }
       switch read {
       case .nothing: wait(completion)
