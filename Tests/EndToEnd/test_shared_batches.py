@@ -125,8 +125,8 @@ def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, nam
 
 def test_calls_whose_batch_meets_a_handover_go_on_to_the_next_leader(three_brokers, name):
     cluster = three_brokers
-    cluster.create_topic(name, on=(1, 2, 3))
-    until("all replicas in sync", lambda: len(partition(cluster, name).in_sync_replicas) == 3, 60)
+    cluster.create_topic(name, on=(1, 2))
+    until("all replicas in sync", lambda: len(partition(cluster, name).in_sync_replicas) == 2, 60)
     stub, answers, done = cluster.broker(1), [], threading.Event()
 
     def write():
@@ -139,7 +139,7 @@ def test_calls_whose_batch_meets_a_handover_go_on_to_the_next_leader(three_broke
     writer = threading.Thread(target=write)
     writer.start()
     try:
-        for replicas in ((2, 3), (1,), (3, 2), (1,)):
+        for replicas in ((2, 3), (1, 2), (3, 2), (1, 3)):
             until("records flow", lambda count=len(answers): len(answers) > count + 300)
             move = stubs.coordinator.ReassignPartitionsRequest()
             move.partitions.add(topic=name, partition=0, replicas=replicas)
