@@ -32,7 +32,7 @@ struct ClusterPlanTests {
     #expect(ports["group-coordinator-2"] == 105)
   }
 
-  @Test("brokers share the cores", arguments: [(1, 2, 2), (3, 2, 1), (3, 8, 2), (2, 8, 4)])
+  @Test("brokers share the cores", arguments: [(1, 2, 1), (3, 2, 1), (1, 3, 2), (3, 16, 3), (2, 8, 2)])
   func loops(brokers: Int, cores: Int, loops: Int) {
     let plan = ClusterPlan(coordinators: 1, brokers: brokers, groupCoordinators: 1, portBase: 9190)
     #expect(plan.brokerLoopCount(cores: cores) == loops)

@@ -59,7 +59,7 @@ log:
   # The lowest level that is logged: debug, info, warning or error.
   # level: info
 
-# The number of event loops, each with its own thread. 0: one per core.
+# The number of event loops, each with its own thread. 0: one for every two cores.
 # loops: 0
 
 limits:

@@ -65,8 +65,12 @@ private final class Answer<R: Sendable>: Sendable {
 
 /// A process's event loops.
 public final class EventLoopGroup: Sendable {
-  /// The number of cores, and so the usual number of loops.
+  /// The number of cores.
   public static var coreCount: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
+
+  /// The number of loops for a service with this many cores: one for every two, because each loop has threads that write
+  /// and sync for it. More loops make smaller groups for each sync, and hand more requests to each other.
+  public static func usualCount(cores: Int) -> Int { max(1, (cores + 1) / 2) }
 
   /// All loops, already started.
   public let loops: [EventLoop]

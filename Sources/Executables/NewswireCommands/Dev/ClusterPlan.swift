@@ -1,4 +1,5 @@
 internal import Model
+internal import Runtime
 
 /// A local cluster: its nodes, their addresses and their configuration.
 struct ClusterPlan: Hashable, Sendable {
@@ -29,7 +30,9 @@ struct ClusterPlan: Hashable, Sendable {
 
   /// The number of event loops of each broker, on a machine with this many cores. They share the cores: more threads
   /// only cost switches between them.
-  func brokerLoopCount(cores: Int) -> Int { max(1, cores / nodes.count { $0.role == .broker }) }
+  func brokerLoopCount(cores: Int) -> Int {
+    EventLoopGroup.usualCount(cores: cores / nodes.count { $0.role == .broker })
+  }
 
   /// The settings of a node with its own folder `folder` and certificates in `tls`.
   func settings(of node: PlannedNode, folder: String, tls: String) -> [NodeSetting] {

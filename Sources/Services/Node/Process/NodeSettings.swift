@@ -50,7 +50,7 @@ public enum NodeKeys {
   /// The number of event loops.
   public static let loops = ConfigurationKey(
     "loops", .integer(0...256), default: "0",
-    meaning: "The number of event loops, each with its own thread. 0: one per core.")
+    meaning: "The number of event loops, each with its own thread. 0: one for every two cores.")
 
   /// The address that serves metrics.
   public static func metricsAddress(port: Int) -> ConfigurationKey<Endpoint> {
