@@ -10,7 +10,8 @@ DESTDIR ?=
 
 # Flags that a package may not give itself if other packages are to depend on it.
 STRICT := -Xswiftc -warnings-as-errors --explicit-target-dependency-import-check error
-RELEASE := -c release --static-swift-stdlib -Xswiftc -enforce-exclusivity=unchecked $(STRICT)
+# Nothing looks up the programs' symbols. Their table would take 1.5 MB of each process's memory.
+RELEASE := -c release --static-swift-stdlib -Xswiftc -enforce-exclusivity=unchecked -Xlinker --no-export-dynamic $(STRICT)
 BIN := .build/release
 PROGRAMS := newswire newswire-coordinator newswire-broker newswire-group-coordinator
 

@@ -16,12 +16,6 @@
 static OSSL_LIB_CTX *library;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-/// Keeps OpenSSL from freeing its state when the process exits, because event loops may still be closing connections.
-/// That can only be asked for before anything else uses OpenSSL.
-__attribute__((constructor)) static void keep_openssl_at_exit(void) {
-  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
-}
-
 #if __has_include(<intel-ipsec-mb.h>)
 #define NO_COMPAT_IMB_API_053
 #include <intel-ipsec-mb.h>
