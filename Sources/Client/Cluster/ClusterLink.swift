@@ -132,9 +132,9 @@ final class ClusterLink {
     return Route(channel: channel(detour ?? bootstrap[0]), isDirect: false)
   }
 
-  /// The stream for small writes to a broker, which `channel` leads to directly; nil if it is full or has failed.
+  /// The stream for small writes to a broker, which `channel` leads to directly; nil if it has failed.
   func produceStream(to broker: Int32, on channel: Channel) -> SharedProduceStream? {
-    if let known = produceStreams[broker], known.isCurrent { return known.hasRoom ? known : nil }
+    if let known = produceStreams[broker], known.isCurrent { return known.takesRequests ? known : nil }
     let stream = SharedProduceStream(on: channel, options: CallOptions(metadata: CallMetadata.direct))
     produceStreams[broker] = stream
     return stream

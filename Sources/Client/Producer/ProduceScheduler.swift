@@ -40,7 +40,7 @@ struct ProduceScheduler {
   /// Beyond `requestsMax`, one request may be in flight per this many waiting partitions.
   private static let waitingShare = 4
   /// The absolute limit on requests in flight to one broker, however small they are.
-  private static let smallRequestsMax = 256
+  private static let smallRequestsMax = 1024
 
   let requestsMax: Int
   /// Beyond `requestsMax`, no more requests are sent while this many bytes are in flight to the broker.

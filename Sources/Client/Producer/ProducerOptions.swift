@@ -64,8 +64,8 @@ public struct ProducerOptions: Sendable {
   /// The memory for unacknowledged records, in bytes. When it is full, callers wait.
   public var bufferBytes = 64 << 20
   /// The maximum number of requests in flight to one broker. Each partition has at most five of them, or one if records
-  /// are not numbered, so that order is kept. Small requests for different partitions may exceed this limit, up to 256,
-  /// as long as their total size stays within `requestsInFlight * requestBytes`. With 1, there is never more than one.
+  /// are not numbered, so that order is kept. Small requests for different partitions may exceed this limit, up to 1,024,
+  /// as long as their total size stays within `2 * requestsInFlight * requestBytes`. With 1, there is never more than one.
   public var requestsInFlight = 5
   /// How long a record may take from `send` to its acknowledgement, including retries. If a broker hangs, up to two
   /// more seconds can pass before the record is given up.
@@ -96,7 +96,7 @@ public struct ProducerOptions: Sendable {
   }
 
   /// The limit on bytes in flight to one broker once there are more than `requestsInFlight` requests.
-  var bytesInFlight: Int { requestsInFlight > 1 ? min(requestsInFlight, 1 << 20) * limits.requestBytes : 0 }
+  var bytesInFlight: Int { requestsInFlight > 1 ? 2 * min(requestsInFlight, 1 << 20) * limits.requestBytes : 0 }
 
   var numbersRecords: Bool { isIdempotent && acks != .none }
 

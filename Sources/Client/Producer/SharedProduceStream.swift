@@ -29,8 +29,8 @@ final class SharedProduceStream: ClientStreamHandler {
   private var call: ClientStreamCall<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>?
   private var unanswered: [Int64: Unanswered] = [:]
   private var nextID: Int64 = 0
-  private let termEnd: Instant
-  private var takesRequests = true
+  private var termEnd: Instant
+  private(set) var takesRequests = true
   private var timer: LoopTimer?
   /// True once the broker has accepted the call, and so may have written records.
   private var isAccepted = false
@@ -48,15 +48,18 @@ final class SharedProduceStream: ClientStreamHandler {
   /// False once it is time for the next stream. One that has failed is not replaced sooner, because whatever ended it,
   /// such as a lack of memory, does less harm to separate calls.
   var isCurrent: Bool { loop.now < termEnd }
-  var hasRoom: Bool { takesRequests && unanswered.count < Self.requestsMax }
 
-  /// Sends a request, for which there must be room. `completion` is called once, later.
+  /// Sends a request, if the stream `takesRequests`. `completion` is called once, later.
   func send(_ request: consuming NewswireV1.ProduceRequest, timeout: Duration, completion: @escaping Completion) {
     nextID += 1
     unanswered[nextID] = Unanswered(deadline: loop.now + timeout, completion: completion)
     request.correlationID = nextID
     request.unordered = true
     call?.send(request)
+    guard unanswered.count == Self.requestsMax else { return }
+    // The next stream takes over.
+    termEnd = loop.now
+    finishSending()
   }
 
   func onHeaders(_ metadata: Metadata) { isAccepted = true }
@@ -84,9 +87,13 @@ final class SharedProduceStream: ClientStreamHandler {
     if !takesRequests, unanswered.isEmpty { call?.cancel() }
     let late = unanswered.filter { $0.value.deadline <= now }
     guard !isCurrent || !late.isEmpty else { return }
+    finishSending()
+    fail(late.keys, with: NewswireError(.deadlineExceeded, "the broker did not answer in time", isRetriable: true))
+  }
+
+  private func finishSending() {
     takesRequests = false
     call?.finishSending()
-    fail(late.keys, with: NewswireError(.deadlineExceeded, "the broker did not answer in time", isRetriable: true))
   }
 
   private func fail(_ ids: some Sequence<Int64>, with error: NewswireError) {

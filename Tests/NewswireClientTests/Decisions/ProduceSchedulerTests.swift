@@ -107,11 +107,11 @@ struct ProduceSchedulerTests {
     #expect(drain(&scheduler, leaders: Array(repeating: 1, count: 13)).map(\.slot) == [2])
   }
 
-  @Test("however small they are, a broker gets 256 requests at most")
+  @Test("however small they are, a broker gets 1,024 requests at most")
   func smallRequestsMax() {
     var scheduler = scheduler(requests: 2, bytes: 1000)
-    for slot in 0..<2000 { scheduler.becameReady(slot, leader: 1) }
-    #expect(drain(&scheduler, leaders: Array(repeating: 1, count: 2000)).count == 256)
+    for slot in 0..<8000 { scheduler.becameReady(slot, leader: 1) }
+    #expect(drain(&scheduler, leaders: Array(repeating: 1, count: 8000)).count == 1024)
   }
 
   @Test("a partition whose leader changed while it waited goes to the new one")
