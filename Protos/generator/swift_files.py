@@ -121,7 +121,8 @@ def wire_lines(model, message):
         name = names.lower_camel(message.payload_field.name)
         out += [
             "",
-            "  package var wirePayload: Bytes.Payload {",
+            f"  /// The same as `{name}`.",
+            "  public var wirePayload: Bytes.Payload {",
             f"    get {{ {name} }}",
             f"    set {{ {name} = newValue }}",
             "  }",

@@ -1,7 +1,9 @@
 // Counts how often a process takes memory: preloaded, it adds to the number in the file ALLOCATIONS_FOLDER/PID.
+// OpenSSL is left out.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/crypto.h>
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -17,7 +19,18 @@ void *__libc_memalign(size_t alignment, size_t size);
 static _Atomic long unseen;
 static _Atomic long *count = &unseen;
 
+static void *openssl_malloc(size_t size, const char *file, int line) {
+  (void)file, (void)line;
+  return __libc_malloc(size);
+}
+
+static void *openssl_realloc(void *piece, size_t size, const char *file, int line) {
+  (void)file, (void)line;
+  return __libc_realloc(piece, size);
+}
+
 __attribute__((constructor)) static void begin(void) {
+  CRYPTO_set_mem_functions(openssl_malloc, openssl_realloc, NULL);
   const char *folder = getenv("ALLOCATIONS_FOLDER");
   char path[4096];
   if (folder == NULL) return;

@@ -1,5 +1,5 @@
 """Counts the broker's memory allocations per call in steady state. Every allocation costs processor time, so this
-test fails when a change adds some."""
+test fails when a change adds some. OpenSSL's are not counted: it takes some for every TLS record."""
 
 import json
 import os
@@ -13,7 +13,7 @@ from Harness.stubs import broker
 
 SOURCE = Path(__file__).resolve().parent / "counting.c"
 LIBRARY = ROOT / ".build" / "allocations" / "counting.so"
-FEW, MANY = 10_000, 40_000
+FEW = 10_000
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
 
@@ -21,7 +21,7 @@ pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not 
 def library():
     LIBRARY.parent.mkdir(parents=True, exist_ok=True)
     flags = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"]
-    subprocess.run(["gcc", *flags, "-o", LIBRARY, SOURCE], check=True)
+    subprocess.run(["gcc", *flags, "-o", LIBRARY, SOURCE, "-lcrypto"], check=True)
     return LIBRARY
 
 
@@ -37,44 +37,46 @@ class Counted(Cluster):
     def allocations(self):
         return int.from_bytes((self.counts / str(self.pid("broker-1"))).read_bytes(), "little")
 
-    def calls(self, records, *words, under_way=256):
-        """Makes calls, and returns the broker's number of allocations meanwhile."""
+    def bench(self, kind, records, *words):
+        """Runs a benchmark, and returns the broker's number of allocations meanwhile."""
         before = self.allocations()
-        command = [self.binaries / "newswire", "bench", "calls", "--under-way", under_way, "--warm-up", 1000]
-        command += ["--records", records, *words, "--output", "json"]
+        command = [self.binaries / "newswire", "bench", kind, "--warm-up", 1000, "--records", records, *words]
         environment = {**os.environ, **self.settings}
-        done = subprocess.run([*map(str, command)], env=environment, capture_output=True, timeout=120, check=False)
+        done = subprocess.run([*map(str, command), "--output", "json"], env=environment, capture_output=True, timeout=120,
+                              check=False)
         assert done.returncode == 0, done.stderr
-        assert json.loads(done.stdout)["results"][0]["records"] == records
+        assert json.loads(done.stdout)["results"][0]["records"] >= records
         return self.allocations() - before
 
-    def each_call(self, *words):
-        """The broker's allocations per call, not counting those per connection."""
-        self.calls(FEW, *words)
-        few = self.calls(FEW, *words)
-        return (self.calls(MANY, *words) - few) / (MANY - FEW)
+    def each(self, kind, *words, records=FEW):
+        """The broker's allocations per record, not counting those per connection."""
+        words = (*words, "--topic", "counted")
+        self.bench(kind, records, *words)
+        few = self.bench(kind, records, *words)
+        return (self.bench(kind, 4 * records, *words) - few) / (3 * records)
 
 
-def test_a_call_takes_memory_so_often_and_no_oftener(scratch):
+def test_a_steady_load_takes_no_memory(scratch):
+    calls = ("calls", "--under-way", 256, "--call")
     with Counted(scratch) as cluster:
         found = {
-            "empty": cluster.each_call("--call", "empty"),
-            "produce, acks=1": cluster.each_call("--call", "produce", "--acks", "1"),
-            "produce, acks=all": cluster.each_call("--call", "produce", "--acks", "all"),
+            "empty": cluster.each(*calls, "empty"),
+            "produce, acks=1": cluster.each(*calls, "produce", "--acks", "1"),
+            "produce, acks=all": cluster.each(*calls, "produce", "--acks", "all"),
+            "a batch each": cluster.each("produce", "--one-at-a-time", "--producers", 64, "--linger", "0ms"),
+            "written and read": cluster.each("end-to-end", "--rate", 3000, records=3000),
         }
         total = cluster.allocations()
-    print({name: round(count, 2) for name, count in found.items()})
-    # A call itself allocates nothing. Each shared batch and each group of disk writes does, which comes to 0.6 to 0.8 a
-    # call, and more when they are smaller.
-    bounds = {"empty": 0.5, "produce, acks=1": 2, "produce, acks=all": 2}
-    assert all(count <= bounds[name] for name, count in found.items()), found
+    print({name: round(count, 3) for name, count in found.items()})
+    # What is left belongs to checkpoints, indexes and the like, not to requests.
+    assert all(count <= 0.25 for count in found.values()), found
     assert total > FEW, "the counter does not work"
 
 
 def test_reading_records_that_were_written_one_by_one_copies_no_list_of_them(scratch):
     """A copy for each batch would make the time grow with the square of their number."""
     with Counted(scratch) as cluster:
-        cluster.calls(FEW, "--call", "produce", "--topic", "single", "--partitions", 1, "--acks", "1", under_way=1)
+        cluster.bench("calls", FEW, "--call", "produce", "--topic", "single", "--partitions", 1, "--acks", "1", "--under-way", 1)
         request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="single", beginning=True)], until_end=True)
         before = cluster.allocations()
         count = sum(len(answer.records) for answer in cluster.broker().Consume(request, timeout=60))

@@ -136,10 +136,12 @@ private final class ForgetsSequences: Wiring {
     guard case .produceReceived(var request) = event else { return [event] }
     var known = known[partition.id] ?? (nil, [])
     if known.epoch != partition.leaderEpoch { known = (partition.leaderEpoch, []) }
-    for index in request.batches.indices {
-      guard let id = request.batches[index].producer?.id, known.producers.insert(id).inserted else { continue }
-      request.batches[index].producer = nil
+    var batches = Array(request.batches)
+    for index in batches.indices {
+      guard let id = batches[index].producer?.id, known.producers.insert(id).inserted else { continue }
+      batches[index].producer = nil
     }
+    request.batches = Handful(batches)
     self.known[partition.id] = known
     return [.produceReceived(request)]
   }

@@ -1,7 +1,9 @@
+import Bytes
 import CFaultyDisk
 import DiskIO
 import Foundation
 import Model
+import Runtime
 import SegmentedLog
 import Testing
 
@@ -234,6 +236,52 @@ struct JournalTests {
     defer { broken.end() }
     await #expect(throws: LogFailure.self) { while true { _ = try await log.append([content]) } }
     #expect(broken.changedCount == 1)
+  }
+
+  @Test("goes on through the page cache where direct I/O is refused", .timeLimit(.minutes(1)))
+  func refusedDirect() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder())
+    let content = try batch(1, bytes: 1000)
+    // The rest of a short write is not aligned.
+    let short = Fault(.short, "\(bench.path)/journal-*", calls: faulty_write, isDirect: true)
+    defer { short.end() }
+    var count = 0
+    while short.changedCount == 0, count < 5000 {
+      _ = try await log.append([content])
+      count += 1
+    }
+    #expect(short.changedCount == 1)
+    for _ in 0..<3 { _ = try await log.append([content]) }
+    let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: (count - 1) * content.count])
+    defer { next.stop() }
+    let again = try await next.open(try next.folder())
+    #expect(try await again.get { $0.logEndOffset } == Offset(Int64(count + 3)))
+  }
+
+  @Test("has the disk start on a large group while the rest is written", .timeLimit(.minutes(1)))
+  func largeGroup() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    var opened: [TestLog] = []
+    for index in Int32(0)..<8 { opened.append(try await bench.open(folder, index)) }
+    let (logs, content) = (opened, try batch(1, bytes: 400_000))
+    let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
+    defer { syncs.end() }
+    try await bench.on {
+      for log in logs {
+        try log.bound.value.append(ByteSlice(content), leaderEpoch: .zero, sync: .immediately, now: wallClock())
+      }
+    }
+    for log in logs {
+      while try await log.get({ $0.syncedEndOffset }) == .zero { try await Task.sleep(for: .milliseconds(1)) }
+      #expect(try await log.read(0) == stamped(content, 0))
+    }
+    // One sync of the whole disk confirms the group, and another one has gone ahead.
+    while syncs.seenCount < 2 { try await Task.sleep(for: .milliseconds(1)) }
+    #expect(syncs.seenCount < logs.count)
   }
 
   @Test("is gone when its folder is released in order, and stays for the next start when the disk has failed")

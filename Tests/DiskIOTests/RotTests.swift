@@ -109,9 +109,26 @@ struct RotTests {
     }
   }
 
+  @Test("verified batches stay as they are while readers hold them, and only a few readers hold memory")
+  func heldByReaders() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder())
+    let batches = try (0..<10).map { try batch(1, bytes: 20_000 + $0) }
+    _ = try await log.append(batches)
+    let payloads = try await log.get { log in
+      try (Int64(0)..<10).compactMap { offset -> Payload? in
+        let answer = try log.read(from: Offset(offset), bytesMax: 1, below: log.writtenEndOffset, check: .atOnce)
+        return if case .read(let read) = answer { read.batches } else { nil }
+      }
+    }
+    #expect(try payloads.map { try $0.contents().array } == batches.indices.map { stamped(batches[$0], Int64($0)) })
+    #expect(payloads.count { $0.slice != nil } == 4)
+  }
+
   private func readChecked(_ log: TestLog, _ offset: Int64) async throws -> [UInt8] {
     let read = try await log.answers { (log, completion: @escaping (Result<LogRead?, LogFailure>) -> Void) in
-      switch try log.read(from: Offset(offset), bytesMax: 1000, below: log.writtenEndOffset, checked: true) {
+      switch try log.read(from: Offset(offset), bytesMax: 1000, below: log.writtenEndOffset, check: .lookUp) {
       case .lookUp(let search): log.look(up: search, completion: completion)
       default: completion(.failure(.closed))
       }

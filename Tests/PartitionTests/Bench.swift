@@ -26,7 +26,7 @@ struct Bench {
     let moment = Moment(timestamp: Self.now, instant: instant, history: history)
     partition.handle(event, at: moment, into: &effects)
     lastAsked = effects.asked.last ?? lastAsked
-    let batches: [RecordBatchHeader] =
+    let batches: Handful<RecordBatchHeader> =
       switch event {
       case .produceReceived(let request): request.batches
       case .batchesReceived(let delivery): delivery.batches
@@ -89,7 +89,7 @@ struct Bench {
     handle(
       .produceReceived(
         ProduceBatches(
-          request: RequestID(id), batches: batches, acks: acks, leaderEpoch: epoch.map { LeaderEpoch($0) },
+          request: RequestID(id), batches: Handful(batches), acks: acks, leaderEpoch: epoch.map { LeaderEpoch($0) },
           writerEpoch: writer)))
   }
 
@@ -143,7 +143,7 @@ struct Bench {
         ReplicaBatches(
           request: RequestID(1), leaderEpoch: LeaderEpoch(epoch),
           baseOffset: base.map { Offset($0) } ?? headers.first?.baseOffset ?? partition.log.logEndOffset,
-          batches: headers, highWatermark: Offset(watermark), logStartOffset: Offset(start))))
+          batches: Handful(headers), highWatermark: Offset(watermark), logStartOffset: Offset(start))))
   }
 }
 

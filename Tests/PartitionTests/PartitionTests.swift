@@ -182,7 +182,8 @@ struct PartitionTests {
     var bench = try Bench(["max.message.bytes": "1024"])
     _ = bench.lead()
     func refusals(_ batches: [RecordBatchHeader]) -> [ErrorReason] {
-      bench.handle(.produceReceived(ProduceBatches(request: RequestID(1), batches: batches, acks: .all))).refusals
+      bench.handle(.produceReceived(ProduceBatches(request: RequestID(1), batches: Handful(batches), acks: .all)))
+        .refusals
     }
     #expect(refusals([]) == [.invalidRequest])
     #expect(refusals([try header(), try header(1, bytes: 1500)]) == [.messageTooLarge])

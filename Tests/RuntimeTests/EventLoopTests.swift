@@ -122,6 +122,27 @@ struct EventLoopTests {
     }
   }
 
+  @Test("a long tick can be ended early, but not from within a job")
+  func longTick() async throws {
+    let loop = try EventLoop(name: "long")
+    loop.start()
+    defer { loop.stop() }
+    let journal = Journal<Int>()
+    let work: @Sendable (Int) -> Void = { number in
+      loop.execute { journal.add(number) }
+      let began = loop.now
+      while monotonicNow() - began < .milliseconds(2) {}
+      loop.endTickIfLong()
+      journal.add(number + 1)
+    }
+    try await onLoop(loop) {
+      work(10)
+      _ = loop.schedule(after: .milliseconds(20)) { work(20) }
+    }
+    while journal.all.count < 4 { try await Task.sleep(for: .milliseconds(5)) }
+    #expect(journal.all == [11, 10, 20, 21])
+  }
+
   @Test("a job that makes a job does not starve timers")
   func fairness() async throws {
     let loop = try EventLoop(name: "fair")

@@ -38,17 +38,22 @@ struct OpenRequestsTests {
   }
 }
 
-@Suite("A handful")
-struct HandfulTests {
-  @Test("has what was put into it, in its order")
-  func elements() {
-    var handful = Handful<Int>()
-    #expect(handful.isEmpty)
-    for count in 1...4 {
-      handful.append(count)
-      #expect(Array(handful) == Array(1...count))
-      #expect(Array(Handful(Array(1...count))) == Array(handful))
+@Suite("Waiters")
+struct WaitersTests {
+  @Test("are called once, in order; one that waits again is called next time")
+  func order() {
+    let waiters = Waiters()
+    var called: [Int] = []
+    _ = waiters.add {
+      called.append(1)
+      _ = waiters.add { called.append(4) }
     }
-    #expect(Array(Handful<Int>([])) == [])
+    let cancelled = waiters.add { called.append(2) }
+    _ = waiters.add { called.append(3) }
+    cancelled.cancel()
+    waiters.callAll()
+    #expect(called == [1, 3])
+    waiters.callAll()
+    #expect(called == [1, 3, 4] && waiters.isEmpty)
   }
 }

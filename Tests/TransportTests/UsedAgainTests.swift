@@ -59,11 +59,55 @@ struct UsedAgainTests {
 
   @Test("a request that its handler keeps stays as it was")
   func keptRequest() throws {
-    let decoder = RequestDecoder()
+    let decoder = MessageDecoder()
     let requests = (UInt8(1)...3).map { NewswireV1.ProduceRequest(records: [NewswireV1.Record(value: [$0, $0])]) }
     var kept: [NewswireV1.ProduceRequest] = []
     for request in requests { try decoder.decode(ByteSlice(request.serialized)) { kept.append($0) } }
     #expect(kept == requests)
+  }
+
+  @Test("a decoder does not hold on to a payload")
+  func payload() throws {
+    let decoder = MessageDecoder()
+    let sent = NewswireV1.ProduceRequest(topic: "t", batches: .bytes(ByteSlice([1, 2, 3])))
+    var storage = ByteSlice(sent.serialized).storage
+    try decoder.decode(ByteSlice(try #require(storage), count: sent.serialized.count)) { #expect($0 == sent) }
+    let isReleased = isKnownUniquelyReferenced(&storage)
+    #expect(isReleased)
+    withExtendedLifetime(decoder) {}
+  }
+
+  @Test("a handler may lead to the next message while it has its own")
+  func nested() throws {
+    let decoder = MessageDecoder()
+    let (first, second) = (NewswireV1.ProduceRequest(topic: "first"), NewswireV1.ProduceRequest(topic: "second"))
+    var seen: [NewswireV1.ProduceRequest] = []
+    try decoder.decode(ByteSlice(first.serialized)) { (outer: NewswireV1.ProduceRequest) in
+      try? decoder.decode(ByteSlice(second.serialized)) { seen.append($0) }
+      seen.append(outer)
+    }
+    #expect(seen == [second, first])
+  }
+
+  @Test("spares are as many as are in use at once, and one that is never released holds up no others")
+  func spares() {
+    var spares = Spares<ByteStorage>(countMax: 16)
+    var made = 0
+    func next() -> ByteStorage {
+      if let free = spares.take() { return free }
+      made += 1
+      return spares.keep(ByteStorage(capacity: 1))
+    }
+    let stuck = (0..<5).map { _ in next() }
+    var inUse = (0..<8).map { _ in next() }
+    for round in 0..<1000 {
+      if round == 100 { made = 0 }
+      inUse.removeFirst()
+      let taken = next()
+      #expect(!(stuck + inUse).contains { $0 === taken })
+      inUse.append(taken)
+    }
+    #expect(made == 0)
   }
 
   @Test("pieces lie apart until their memory is given up")

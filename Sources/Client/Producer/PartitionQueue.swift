@@ -102,7 +102,7 @@ struct PartitionQueue {
   mutating func take(slot: Slot, bytesMax: Int) -> ProduceRun? {
     if isOpenDue { seal() }
     guard let first = sealed.popFirst() else { return nil }
-    var batches = [first]
+    var batches = Handful.one(first)
     while let next = sealed.first, next.storage === first.storage, next.start == batches.last!.end,
       next.end - first.start <= bytesMax
     {

@@ -44,14 +44,14 @@ extension ProduceSender {
   private func written(
     _ turn: ProduceScheduler.Turn, _ answer: NewswireV1.ProducedPartition?, topicID: [UInt8] = []
   ) {
-    guard let partition = requests[turn.number]?.partition else { return }
+    guard let request = requests[turn.number] else { return }
     let offset = answer.map(\.baseOffset).flatMap { $0 >= 0 && options.acks != .none ? $0 : nil }
-    requests[turn.number]?.result = .success(
+    request.result = .success(
       RecordMetadata(
-        topic: partition.topic, partition: partition.partition,
+        topic: request.partition.topic, partition: request.partition.partition,
         offset: offset, leaderEpoch: answer?.leaderEpoch ?? 0,
         replicas: answer?.replicas ?? 0, replicasSynced: answer?.replicasSynced ?? 0))
-    noteAcknowledged(turn, topicID, offset, answer)
+    noteAcknowledged(request.run, topicID, offset, answer)
   }
 
   private func failed(_ turn: ProduceScheduler.Turn, _ error: NewswireError) {
@@ -74,7 +74,7 @@ extension ProduceSender {
       }
     case .misplaced: doubt(slot, error, wasBroken: wasBroken)
     case .fail:
-      requests[turn.number]?.result = .failure(error)
+      request.result = .failure(error)
       if error.reason == .fencedProducerEpoch, let id = numbers[slot].take()?.next.id {
         identity?.discard(id)
       }
@@ -125,7 +125,7 @@ extension ProduceSender {
       guard let request = requests[number], let stamp = numbers[slot]?.number(request.run.recordsCount) else {
         continue
       }
-      requests[number]?.bytes = request.bytes.renumbered(from: stamp)
+      request.bytes = request.bytes.renumbered(from: stamp)
     }
     scheduler.renumbered(slot, leader: leader(of: slot))
   }

@@ -41,12 +41,13 @@ extension ProduceSender {
   }
 
   func noteAcknowledged(
-    _ turn: ProduceScheduler.Turn, _ topicID: [UInt8], _ offset: Int64?, _ answer: NewswireV1.ProducedPartition?
+    _ run: ProduceRun, _ topicID: [UInt8], _ offset: Int64?, _ answer: NewswireV1.ProducedPartition?
   ) {
-    guard let offset, let answer, let count = requests[turn.number]?.run.recordsCount else { return }
-    let end = AcknowledgedEnd(topicID: topicID, offset: offset + Int64(count), leaderEpoch: answer.leaderEpoch)
-    if let known = acknowledged[turn.slot], known.topicID == topicID, known.offset >= end.offset { return }
-    acknowledged[turn.slot] = end
+    guard let offset, let answer else { return }
+    let end = AcknowledgedEnd(
+      topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
+    if let known = acknowledged[run.slot], known.topicID == topicID, known.offset >= end.offset { return }
+    acknowledged[run.slot] = end
   }
 
   /// Notes that a leader has refused a partition's sequence numbers, unless records given up earlier already explain

@@ -11,12 +11,18 @@ internal import Transport
 /// Belongs to the client's loop.
 final class ProduceSender {
   /// A request that has been taken but whose outcome has not been reported yet.
-  struct Request {
+  final class Request {
     let run: ProduceRun
     let partition: TopicPartition
     var bytes: ByteSlice
     /// The outcome, kept until all earlier requests have been reported.
     var result: Result<RecordMetadata, NewswireError>?
+
+    init(run: ProduceRun, partition: TopicPartition, bytes: ByteSlice) {
+      self.run = run
+      self.partition = partition
+      self.bytes = bytes
+    }
   }
 
   private static let sweepInterval: Duration = .seconds(1)

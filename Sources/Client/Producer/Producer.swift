@@ -56,9 +56,8 @@ public final class Producer: Sendable {
   public nonisolated(nonsending) func send(_ record: ProducerRecord) async throws -> RecordMetadata {
     while true {
       let generation = shared.gate.generation
-      let answer = PendingAnswer<RecordMetadata>()
-      let outcome = add(record, answer)
-      if case .appended = outcome { return try await answer.wait() }
+      let (outcome, answer) = add(record, isAwaited: true)
+      if let answer { return try await answer.wait() }
       try await makeRoom(for: record.topic, outcome, generation)
     }
   }
@@ -67,7 +66,7 @@ public final class Producer: Sendable {
   public nonisolated(nonsending) func enqueue(_ record: ProducerRecord) async throws {
     while true {
       let generation = shared.gate.generation
-      let outcome = add(record, nil)
+      let outcome = add(record).outcome
       if case .appended = outcome { return }
       try await makeRoom(for: record.topic, outcome, generation)
     }
@@ -75,7 +74,7 @@ public final class Producer: Sendable {
 
   /// Buffers a record if that is possible immediately; returns false if `enqueue` would have to wait.
   public func tryEnqueue(_ record: ProducerRecord) throws -> Bool {
-    try isAdded(add(record, nil), topic: record.topic)
+    try isAdded(add(record).outcome, topic: record.topic)
   }
 
   /// Like `tryEnqueue(_:)`, but takes bytes already in memory and copies them straight into the batch.
@@ -84,7 +83,7 @@ public final class Producer: Sendable {
     timestamp: Int64? = nil
   ) throws -> Bool {
     try isAdded(
-      append(topic: topic, partition: partition, key: key, value: value, headers: [], timestamp: timestamp, nil),
+      append(topic: topic, partition: partition, key: key, value: value, headers: [], timestamp: timestamp).outcome,
       topic: topic)
   }
 
@@ -125,31 +124,28 @@ public final class Producer: Sendable {
 
   private func append(
     topic: String, partition: Int32?, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?,
-    headers: [RecordHeader], timestamp: Int64?, _ answer: PendingAnswer<RecordMetadata>?
-  ) -> RecordAccumulator.Outcome {
-    let outcome = shared.append(
-      topic: topic, partition: partition, key: key, value: value, headers: headers, timestamp: timestamp, answer)
-    switch outcome {
+    headers: [RecordHeader], timestamp: Int64?, isAwaited: Bool = false
+  ) -> ProducerShared.Added {
+    let added = shared.append(
+      topic: topic, partition: partition, key: key, value: value, headers: headers, timestamp: timestamp,
+      isAwaited: isAwaited)
+    switch added.outcome {
     case .appended(_, _, wakesSender: true), .full(wakesSender: true): sender.execute { $0.pump() }
     case .appended, .full, .unknownTopic, .partitionOutOfRange, .tooLarge: break
     }
-    return outcome
+    return added
   }
 
-  private func add(
-    _ record: ProducerRecord, _ answer: PendingAnswer<RecordMetadata>?
-  ) -> RecordAccumulator.Outcome {
+  private func add(_ record: ProducerRecord, isAwaited: Bool = false) -> ProducerShared.Added {
     let headers = record.headers.isEmpty ? [] : record.headers.map { RecordHeader(key: $0.key, value: $0.value) }
-    func lend(_ bytes: [UInt8]?, _ body: (UnsafeRawBufferPointer?) -> RecordAccumulator.Outcome)
-      -> RecordAccumulator.Outcome
-    {
+    func lend(_ bytes: [UInt8]?, _ body: (UnsafeRawBufferPointer?) -> ProducerShared.Added) -> ProducerShared.Added {
       if let bytes { bytes.withUnsafeBytes { body($0) } } else { body(nil) }
     }
     return lend(record.key) { key in
       lend(record.value) { value in
         append(
           topic: record.topic, partition: record.partition, key: key, value: value, headers: headers,
-          timestamp: record.timestamp, answer)
+          timestamp: record.timestamp, isAwaited: isAwaited)
       }
     }
   }

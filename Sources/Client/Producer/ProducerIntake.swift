@@ -1,3 +1,4 @@
+internal import Bytes
 internal import Model
 internal import RecordBatch
 internal import Runtime
@@ -17,6 +18,7 @@ struct ProducerIntake {
   private var random = SystemRandom()
   /// The tasks waiting for records of each partition, ordered by record number.
   private var waiters: [Queue<Waiter>] = []
+  private var answers = Spares<PendingAnswer<RecordMetadata>>(countMax: 256)
   /// The first failure of a record that no task waited for. Reported by the next flush.
   private var failure: NewswireError?
   private(set) var isClosed = false
@@ -38,21 +40,23 @@ struct ProducerIntake {
       timestamp: timestamp.map { Timestamp($0) } ?? wallClock(), now: monotonicNow, using: &random)
   }
 
-  /// Registers a task that waits for the record just added.
-  mutating func wait(_ slot: Slot, _ number: Int64, _ answer: PendingAnswer<RecordMetadata>) {
+  /// Returns the answer to wait for, for the record just added.
+  mutating func answer(_ slot: Slot, _ number: Int64) -> PendingAnswer<RecordMetadata> {
+    let answer = answers.take()?.reopened() ?? answers.keep(PendingAnswer())
     while waiters.count <= slot { waiters.append(Queue()) }
     waiters[slot].append(Waiter(number: number, answer: answer))
+    return answer
   }
 
   /// Settles all records of the partition up to the run's end. Returns the record waiters and flushes that are now
   /// complete.
   mutating func settle(
     _ run: ProduceRun, error: NewswireError?
-  ) -> (waiters: [Waiter], flushers: [PendingAnswer<Void>], flushError: NewswireError?) {
+  ) -> (waiters: Handful<Waiter>, flushers: [PendingAnswer<Void>], flushError: NewswireError?) {
     let slot = run.slot
     while answered.count <= slot { answered.append(0) }
     answered[slot] = run.endNumber
-    var done: [Waiter] = []
+    var done = Handful<Waiter>.none
     while waiters.count > slot, let first = waiters[slot].first, first.number < run.endNumber {
       done.append(first)
       _ = waiters[slot].popFirst()

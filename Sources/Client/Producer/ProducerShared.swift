@@ -5,6 +5,8 @@ internal import Synchronization
 
 /// The state shared by sending tasks and the sender's loop, with its lock.
 final class ProducerShared: Sendable {
+  typealias Added = (outcome: RecordAccumulator.Outcome, answer: PendingAnswer<RecordMetadata>?)
+
   let gate = RoomGate()
   let pool: BufferPool
   private let intake: Mutex<ProducerIntake>
@@ -17,17 +19,17 @@ final class ProducerShared: Sendable {
 
   var isClosed: Bool { intake.withLock { $0.isClosed } }
 
-  /// Adds a record and, if given, the answer to complete when it is acknowledged.
+  /// Adds a record. If it `isAwaited` and has been added, also returns the answer that its acknowledgement will complete.
   func append(
     topic: String, partition: Int32?, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?,
-    headers: [RecordHeader], timestamp: Int64?, _ answer: PendingAnswer<RecordMetadata>?
-  ) -> RecordAccumulator.Outcome {
+    headers: [RecordHeader], timestamp: Int64?, isAwaited: Bool
+  ) -> Added {
     intake.withLock { intake in
-      if intake.isClosed { return .unknownTopic }
+      if intake.isClosed { return (.unknownTopic, nil) }
       let outcome = intake.append(
         topic: topic, partition: partition, key: key, value: value, headers: headers, timestamp: timestamp)
-      if let answer, case .appended(let slot, let number, _) = outcome { intake.wait(slot, number, answer) }
-      return outcome
+      guard isAwaited, case .appended(let slot, let number, _) = outcome else { return (outcome, nil) }
+      return (outcome, intake.answer(slot, number))
     }
   }
 

@@ -38,7 +38,7 @@ struct RecordAccumulator {
   /// The partitions that are ready to send, and when to check again.
   struct Collected: Equatable {
     /// Partitions that have become ready since the last call, in that order.
-    var ready: [Slot] = []
+    var ready = Handful<Slot>.none
     /// When the next open batch will have lingered long enough; nil if there is none.
     var next: Instant?
   }
@@ -62,7 +62,7 @@ struct RecordAccumulator {
   private(set) var queues: [PartitionQueue] = []
   /// The number of records accepted so far.
   private var recordsCount: Int64 = 0
-  private var ready: [Slot] = []
+  private var ready = Handful<Slot>.none
   private var lingering = Queue<(slot: Slot, firstNumber: Int64, openedAt: Instant)>()
   /// True from when the sender is woken until it calls `collect`.
   private var isSenderAwake = false
@@ -129,12 +129,13 @@ struct RecordAccumulator {
       key: key, value: value, headers: headers, timestamp: timestamp, ordinal: recordsCount, sizeMax: sizeMax,
       limits: topics[index].limits, pool: pool, now: now)
     if appended != .noMemory { recordsCount += 1 }
+    let number = queues.span[slot].nextNumber - 1
     switch appended {
     case .added:
-      return .appended(slot: slot, number: queues[slot].nextNumber - 1, wakesSender: false)
+      return .appended(slot: slot, number: number, wakesSender: false)
     case .opened, .addedAndSealed:
       let wakes = listenTo(slot, isReady: appended == .addedAndSealed || limits.linger == .zero)
-      return .appended(slot: slot, number: queues[slot].nextNumber - 1, wakesSender: wakes)
+      return .appended(slot: slot, number: number, wakesSender: wakes)
     case .noMemory:
       if queues[slot].isReady { list(slot) }
       hasRefused = true
@@ -143,7 +144,7 @@ struct RecordAccumulator {
   }
 
   private mutating func index(of topic: String) -> Int? {
-    if latestTopic < topics.count, topics[latestTopic].name == topic { return latestTopic }
+    if latestTopic < topics.count, topics.span[latestTopic].name == topic { return latestTopic }
     guard let index = topicsByName[topic] else { return nil }
     latestTopic = index
     return index
@@ -196,19 +197,16 @@ struct RecordAccumulator {
   /// them frees it.
   mutating func collect(now: Instant, isFlushing: Bool = false, isIdle: Bool = false) -> Collected {
     isSenderAwake = false
-    let isStarved = hasRefused && isIdle && ready.isEmpty
-    if isFlushing || isStarved {
-      hasRefused = false
-      for slot in queues.indices where queues[slot].open != nil { openBecameDue(slot) }
-    }
+    let areAllDue = isFlushing || hasRefused && isIdle && ready.isEmpty
+    if areAllDue { hasRefused = false }
     while let oldest = lingering.first {
       if queues[oldest.slot].open?.firstNumber == oldest.firstNumber {
-        guard oldest.openedAt + limits.linger <= now else { break }
+        guard areAllDue || oldest.openedAt + limits.linger <= now else { break }
         openBecameDue(oldest.slot)
       }
       _ = lingering.popFirst()
     }
-    defer { ready.removeAll(keepingCapacity: true) }
+    defer { ready = .none }
     return Collected(ready: ready, next: lingering.first.map { $0.openedAt + limits.linger })
   }
 

@@ -27,15 +27,24 @@ struct SealedBatch {
 struct ProduceRun {
   let slot: Slot
   /// At least one batch, in order and without gaps.
-  let batches: [SealedBatch]
+  let batches: Handful<SealedBatch>
+  // Those of the first batch.
+  let firstNumber: Int64
+  let ordinal: Int64
+  /// When the oldest record was added.
+  let openedAt: Instant
+  let recordsCount: Int
 
-  var firstNumber: Int64 { batches[0].firstNumber }
-  var ordinal: Int64 { batches[0].ordinal }
+  init(slot: Slot, batches: Handful<SealedBatch>) {
+    self.slot = slot
+    self.batches = batches
+    let first = batches[0]
+    (firstNumber, ordinal, openedAt) = (first.firstNumber, first.ordinal, first.openedAt)
+    recordsCount = batches.reduce(0) { $0 + Int($1.writer.recordsCount) }
+  }
+
   /// The number after the last record's.
   var endNumber: Int64 { firstNumber + Int64(recordsCount) }
-  var recordsCount: Int { batches.reduce(0) { $0 + Int($1.writer.recordsCount) } }
-  /// When the oldest record was added.
-  var openedAt: Instant { batches[0].openedAt }
 
   /// Compresses the batches if requested, writes their headers and closes the gaps left by compression.
   ///

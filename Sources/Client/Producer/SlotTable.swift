@@ -4,9 +4,9 @@ struct SlotTable<Value> {
 
   subscript(slot: Slot) -> Value? {
     get { slot < values.count ? values[slot] : nil }
-    _modify {
+    set {
       while values.count <= slot { values.append(nil) }
-      yield &values[slot]
+      values[slot] = newValue
     }
   }
 

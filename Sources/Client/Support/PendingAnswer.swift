@@ -17,6 +17,12 @@ final class PendingAnswer<Value: Sendable>: Sendable {
 
   private let state = Mutex(State.open)
 
+  /// Forgets the result, for another operation. Nobody else may refer to this object.
+  func reopened() -> PendingAnswer {
+    state.withLock { $0 = .open }
+    return self
+  }
+
   /// Sets the result. Returns false if there already was one.
   @discardableResult
   func give(_ answer: Result<Value, any Error>) -> Bool {

@@ -87,6 +87,11 @@ public struct TopicPartition: Hashable, Comparable, Sendable, CustomStringConver
   /// `<uuid>-<partition>`, which is also the name of the replica's folder.
   public var description: String { "\(topic)-\(partition)" }
 
+  /// Hashes a single word, which is enough because topic ids are random. Every request looks up its partition.
+  public func hash(into hasher: inout Hasher) {
+    hasher.combine((topic.high ^ topic.low) &+ UInt64(truncatingIfNeeded: partition.rawValue))
+  }
+
   /// Orders by topic, then by partition.
   public static func < (lhs: TopicPartition, rhs: TopicPartition) -> Bool {
     (lhs.topic, lhs.partition) < (rhs.topic, rhs.partition)

@@ -54,7 +54,7 @@ public struct ProduceBatches: Hashable, Sendable {
   /// Identifies the request.
   public var request: RequestID
   /// The batches' headers, in order; at least one.
-  public var batches: [RecordBatchHeader]
+  public var batches: Handful<RecordBatchHeader>
   /// When to acknowledge.
   public var acks: Acks
   /// The leader epoch that the caller expects, if any.
@@ -65,7 +65,7 @@ public struct ProduceBatches: Hashable, Sendable {
 
   /// Creates a request to append `batches`.
   public init(
-    request: RequestID, batches: [RecordBatchHeader], acks: Acks, leaderEpoch: LeaderEpoch? = nil,
+    request: RequestID, batches: Handful<RecordBatchHeader>, acks: Acks, leaderEpoch: LeaderEpoch? = nil,
     writerEpoch: Int64? = nil
   ) {
     self.request = request
@@ -171,7 +171,7 @@ public struct ReplicaBatches: Hashable, Sendable {
   /// The offset in the leader's log at which the batches start, even if there are none.
   public var baseOffset: Offset
   /// The batches' headers, in order, as stored in the leader's log. May be empty.
-  public var batches: [RecordBatchHeader]
+  public var batches: Handful<RecordBatchHeader>
   /// The leader's high watermark.
   public var highWatermark: Offset
   /// The start of the leader's log.
@@ -179,7 +179,7 @@ public struct ReplicaBatches: Hashable, Sendable {
 
   /// Creates a delivery.
   public init(
-    request: RequestID, leaderEpoch: LeaderEpoch, baseOffset: Offset, batches: [RecordBatchHeader],
+    request: RequestID, leaderEpoch: LeaderEpoch, baseOffset: Offset, batches: Handful<RecordBatchHeader>,
     highWatermark: Offset, logStartOffset: Offset
   ) {
     self.request = request

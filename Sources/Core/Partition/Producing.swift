@@ -105,7 +105,8 @@ extension Partition {
     let sync = sync(request.acks)
     var places = Places()
     for (index, batch) in request.batches.enumerated() {
-      switch moment.history.producers.verdict(on: batch, ahead: request.batches[..<index]) {
+      let ahead = request.batches[..<index].last { $0.producer?.id == batch.producer?.id }
+      switch moment.history.producers.verdict(on: batch, ahead: ahead) {
       case .next:
         let base = log.logEndOffset
         log.logEndOffset = base + Int64(batch.lastOffsetDelta) + 1

@@ -70,14 +70,14 @@ public struct ProducerStates: Hashable, Sendable {
 
   // MARK: Deciding
 
-  /// Decides what to do with a batch that would follow all batches in the log and in `ahead`.
-  public func verdict(on header: RecordBatchHeader, ahead: ArraySlice<RecordBatchHeader> = []) -> Verdict {
+  /// Decides what to do with a batch that would follow all batches in the log, and its producer's batch `ahead`.
+  public func verdict(on header: RecordBatchHeader, ahead: RecordBatchHeader? = nil) -> Verdict {
     guard let stamp = header.producer else { return .next }
     if let number = stamp.id.writerEpoch { return verdict(onWriter: number) }
     guard stamp.baseSequence >= 0 else { return .next }
     let known = producers[stamp.id]?.batches ?? []
     var last = known.last
-    if let before = ahead.last(where: { $0.producer?.id == stamp.id }).flatMap({ Batch($0, at: $0.baseOffset) }),
+    if let before = ahead.flatMap({ Batch($0, at: $0.baseOffset) }),
       last.map({ before.isBehind($0) }) ?? true
     {
       last = before

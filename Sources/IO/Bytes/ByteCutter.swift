@@ -5,6 +5,7 @@ public final class ByteCutter {
   private let chunkBytes: Int
   private var chunk: ByteStorage?
   private var used = 0
+  private var chunks = Spares<ByteStorage>(countMax: 16)
 
   /// Creates a cutter that allocates chunks of `chunkBytes`.
   public init(chunkBytes: Int = 16 << 10) {
@@ -19,10 +20,15 @@ public final class ByteCutter {
       return (chunk, used)
     }
     used = count
-    // Reuse the chunk if no slice refers to it any more.
-    if isKnownUniquelyReferenced(&chunk), let chunk { return (chunk, 0) }
-    let fresh = ByteStorage(capacity: chunkBytes)
-    chunk = fresh
-    return (fresh, 0)
+    chunk = nil
+    let next = chunks.take() ?? chunks.keep(ByteStorage(capacity: chunkBytes))
+    chunk = next
+    return (next, 0)
+  }
+
+  /// Frees the memory that no buffer refers to.
+  public func rest() {
+    chunk = nil
+    chunks.removeAll()
   }
 }

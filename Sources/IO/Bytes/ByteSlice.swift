@@ -102,6 +102,11 @@ public struct ByteSlice: Sendable {
     return ByteSlice(storage, offset: offset + range.lowerBound, count: range.count)
   }
 
+  /// Copies the bytes to `target`, which must have room for them.
+  public func copy(to target: UnsafeMutableRawPointer) {
+    if let storage { target.copyMemory(from: storage.base + offset, byteCount: count) }
+  }
+
   /// A copy of the bytes as an array.
   public var array: [UInt8] { withUnsafeBytes { Array($0) } }
 }

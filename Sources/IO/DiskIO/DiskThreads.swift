@@ -20,7 +20,7 @@ public final class DiskThreads: Sendable {
   /// Operations collected in this tick.
   private let gathering: LoopBound<Gathering>
 
-  private static let scratchBytes = 4 << 20
+  private static let readBytesMax = 4 << 20
 
   /// State of the current tick. Belongs to the loop.
   private final class Gathering {
@@ -28,8 +28,11 @@ public final class DiskThreads: Sendable {
     var folders: [FolderThreads] = []
     /// Memory for stamped batch headers.
     let heads = ByteCutter()
-    /// Allocated on first use.
+    /// Memory for batches that are verified and then sent, and for those that are only verified.
+    var sendable = Spares<ByteStorage>(countMax: 4)
     var scratch: ByteStorage?
+    /// True if memory has been needed since the last `rest`.
+    var wasBusy = false
     /// The rules of the log configured last. The next log is likely to share them.
     var rules = LogRules(LogConfiguration())
   }
@@ -68,25 +71,46 @@ public final class DiskThreads: Sendable {
     return gathering.value.rules
   }
 
-  func gather(_ log: PartitionLog) {
-    let folder = log.threads
-    if folder.gathering.value.logs.isEmpty { gathering.value.folders.append(folder) }
-    folder.gathering.value.logs.append(log)
+  /// Begins the log's handover of this tick.
+  func beginHandover(of log: PartitionLog) -> Handover {
+    let folder = log.threads.gathering.value
+    if folder.handovers.isEmpty { gathering.value.folders.append(log.threads) }
+    return folder.beginHandover(of: log)
   }
 
   private func handOver() {
     let gathering = gathering.value
     guard !gathering.folders.isEmpty else { return }
+    gathering.wasBusy = true
     for folder in gathering.folders { folder.handOver() }
     gathering.folders.removeAll(keepingCapacity: true)
   }
 
-  /// Memory that is valid until the next call; nil for more than a reader usually gets. Call it on the loop.
-  func scratch(_ count: Int) -> UnsafeMutableRawBufferPointer? {
-    guard count <= Self.scratchBytes else { return nil }
-    let scratch = gathering.value.scratch ?? ByteStorage(capacity: Self.scratchBytes)
-    gathering.value.scratch = scratch
-    return UnsafeMutableRawBufferPointer(start: scratch.base, count: count)
+  /// Memory for reading `count` bytes; nil for more than a reader usually gets. Call it on the loop.
+  ///
+  /// Unless it `isSendable`, it is valid only until the next call. That keeps slow readers from holding much memory.
+  func memory(forReading count: Int) -> (storage: ByteStorage, isSendable: Bool)? {
+    guard count <= Self.readBytesMax else { return nil }
+    let gathering = gathering.value
+    gathering.wasBusy = true
+    if let free = gathering.sendable.take() { return (free, true) }
+    guard gathering.sendable.isFull else {
+      return (gathering.sendable.keep(ByteStorage(capacity: Self.readBytesMax)), true)
+    }
+    let scratch = gathering.scratch ?? ByteStorage(capacity: Self.readBytesMax)
+    gathering.scratch = scratch
+    return (scratch, false)
+  }
+
+  /// Frees the memory that is kept for writing and reading, unless it has been used since the last call. Call it
+  /// periodically, on the loop.
+  public func rest() {
+    let gathering = gathering.value
+    guard !gathering.wasBusy else { return gathering.wasBusy = false }
+    gathering.heads.rest()
+    gathering.sendable.removeAll()
+    gathering.scratch = nil
+    folders.withLock { for folder in $0.values { folder.gathering.value.rest() } }
   }
 
   /// Copies the first bytes of a batch, so that they can be changed.

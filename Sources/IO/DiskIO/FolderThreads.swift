@@ -1,3 +1,4 @@
+internal import Bytes
 internal import Glibc
 internal import Model
 internal import Runtime
@@ -5,23 +6,17 @@ internal import SegmentedLog
 
 /// The threads of one event loop for one disk folder: one writes and syncs, the other reads.
 final class FolderThreads: Sendable {
-  /// The operations requested by one log during one tick.
-  struct Handover: Sendable {
-    let log: LoopBound<PartitionLog>
-    let writer: LogWriter
-    let operations: [DiskOperation]
-    /// The size of the batches in `operations`.
-    let sizeInBytes: Int
-    /// True if the log wants to know of its writes before they are synced.
-    let tellsWritten: Bool
-    /// True if large writes may bypass the page cache.
-    let passesCache: Bool
-  }
-
   /// Pending work. Belongs to the loop.
   final class Gathering {
-    /// Logs with new operations in this tick.
-    var logs: [PartitionLog] = []
+    /// The limit for the room in spare handovers, in operations.
+    private static let spareRoomMax = 16 << 10
+
+    /// The handovers of this tick.
+    var handovers: [Handover] = []
+    /// The writing thread's reports, while they are being delivered.
+    var reports: [DiskReports.Report] = []
+    private var spares: [Handover] = []
+    private var spareRoom = 0
     /// The size of the batches that are not on disk yet.
     var waitingBytes = 0
     /// Logs with unsynced batches that nobody is waiting for, to be synced together.
@@ -30,6 +25,32 @@ final class FolderThreads: Sendable {
     var syncTime = Duration.zero
     /// Tracks readers of data that is not in memory.
     var coldReads = ColdReads()
+
+    /// Adds an empty handover for `log` to those of this tick.
+    func beginHandover(of log: PartitionLog) -> Handover {
+      let handover = spares.popLast() ?? Handover()
+      spareRoom -= handover.operations.capacity
+      handover.log = log
+      handovers.append(handover)
+      return handover
+    }
+
+    /// Tells a log the outcomes of its handover, which can then be used again.
+    func finish(_ handover: Handover) {
+      waitingBytes -= handover.sizeInBytes
+      handover.sizeInBytes = 0
+      handover.operations.removeAll(keepingCapacity: true)
+      handover.writer = nil
+      handover.log.take()?.finished(handover.outcomes)
+      handover.written.removeAll(keepingCapacity: true)
+      handover.outcomes.removeAll(keepingCapacity: true)
+      guard spareRoom + handover.operations.capacity <= Self.spareRoomMax else { return }
+      spareRoom += handover.operations.capacity
+      spares.append(handover)
+    }
+
+    /// Frees the spare handovers.
+    func rest() { (spares, spareRoom) = ([], 0) }
   }
 
   /// How long batches that nobody is waiting for may stay unsynced. Keeps such syncs to about a tenth of the disk's
@@ -46,16 +67,16 @@ final class FolderThreads: Sendable {
 
   init(_ loop: EventLoop, progress: WriterProgress) {
     gathering = LoopBound(Gathering(), on: loop)
-    let (queue, lookUps, gathering) = (queue, lookUps, gathering)
+    let (queue, lookUps, reports) = (queue, lookUps, DiskReports(to: gathering))
     threads = [
       NamedThread("\(loop.name)-disk") {
-        let memory = AlignedMemory()
-        let sync = GroupSync()
-        while let group = queue.takeAll() {
-          progress.began(ObjectIdentifier(sync))
-          let haveAllFailed = Self.commit(group, memory, sync, gathering)
-          progress.ended(ObjectIdentifier(sync))
-          let removed = group.flatMap { $0.writer.takeRemoved() }
+        let commit = GroupCommit(reportingTo: reports)
+        var group: [Handover] = []
+        while queue.takeAll(into: &group) {
+          progress.began(ObjectIdentifier(commit))
+          let (removed, haveAllFailed) = commit.commit(group)
+          progress.ended(ObjectIdentifier(commit))
+          group.empty()
           if !removed.isEmpty { lookUps.append([{ withExtendedLifetime(removed) {} }]) }
           if haveAllFailed { usleep(Self.failurePauseMicroseconds) }
         }
@@ -102,56 +123,8 @@ final class FolderThreads: Sendable {
 
   func handOver() {
     let gathering = gathering.value
-    queue.append(gathering.logs.map { $0.takeOperations() })
-    gathering.logs.removeAll(keepingCapacity: true)
-  }
-
-  // MARK: The writing thread's side
-
-  /// Returns true if the operations of every log have ended in a failure.
-  private static func commit(
-    _ group: [Handover], _ memory: AlignedMemory, _ sync: GroupSync, _ gathering: LoopBound<Gathering>
-  ) -> Bool {
-    // The operations own the memory that is being written.
-    defer { withExtendedLifetime(group) {} }
-    var writers: [LogWriter] = []
-    writers.reserveCapacity(group.count)
-    for handover in group {
-      sync.watch(handover.writer.files)
-      sync.keepJournal(handover.writer.files)
-      if handover.writer.beginGroup() { writers.append(handover.writer) }
-      handover.writer.passing = handover.passesCache ? memory : nil
-      handover.writer.perform(handover.operations)
-    }
-    sync.passAllStops(of: writers)
-    for writer in writers { writer.finishWrites() }
-    tellWritten(group, gathering)
-    let began = writers.contains(where: \.wantsSync) ? monotonicNow() : nil
-    sync.finish(writers, by: memory)
-    for writer in writers { writer.endGroup() }
-    let syncTime = began.map { monotonicNow() - $0 }
-    var finished: [(log: LoopBound<PartitionLog>, bytes: Int, outcomes: [DiskOutcome])] = []
-    finished.reserveCapacity(group.count)
-    for handover in group {
-      finished.append((handover.log, handover.sizeInBytes, handover.writer.takeOutcomes()))
-    }
-    gathering.loop.execute { [finished] in
-      if let syncTime { gathering.value.syncTime = (gathering.value.syncTime * 3 + syncTime) / 4 }
-      for (log, bytes, outcomes) in finished { log.value.finished(outcomes, bytes: bytes) }
-    }
-    return finished.allSatisfy { if case .failed = $0.outcomes.last?.event { true } else { false } }
-  }
-
-  /// Reports writes that still wait for their sync, to the logs that want to know.
-  private static func tellWritten(_ group: [Handover], _ gathering: LoopBound<Gathering>) {
-    var written: [(log: LoopBound<PartitionLog>, outcomes: [DiskOutcome])] = []
-    for handover in group where handover.tellsWritten && handover.writer.wantsSync {
-      let outcomes = handover.writer.takeOutcomes()
-      if !outcomes.isEmpty { written.append((handover.log, outcomes)) }
-    }
-    guard !written.isEmpty else { return }
-    gathering.loop.execute { [written] in
-      for (log, outcomes) in written { log.value.performed(outcomes, bytes: 0) }
-    }
+    for handover in gathering.handovers { handover.log.complete(handover) }
+    queue.append(gathering.handovers)
+    gathering.handovers.empty()
   }
 }

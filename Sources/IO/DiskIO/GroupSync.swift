@@ -1,3 +1,4 @@
+internal import Bytes
 internal import Glibc
 internal import Model
 internal import Runtime
@@ -8,9 +9,14 @@ internal import SegmentedLog
 /// The kernel reports a failed write-back once per descriptor. So the thread opens its own descriptor of the folder,
 /// before its first write there.
 final class GroupSync {
+  /// Writing back starts early once this much has been written, and as much is left.
+  private static let aheadBytes = 1 << 20
+
   private var folder: (descriptor: Int32, path: String)?
   private var choice = SyncChoice()
   private var journal: Journal?
+  /// Empty between groups.
+  private var pieces: [JournalPiece] = []
   /// Set once a sync of the whole disk has failed. The next one would succeed, without what other logs have lost.
   private var failure: LogFailure?
 
@@ -30,6 +36,21 @@ final class GroupSync {
     if journal == nil { journal = files.journals.make(in: files.parent) }
   }
 
+  /// Hands the writers' collected writes to the operating system. If there are many, the disk starts on the first ones
+  /// meanwhile.
+  func finishWrites(of writers: [LogWriter]) {
+    var left = writers.reduce(0) { $0 + $1.bytesToSync }
+    var written = 0
+    for writer in writers {
+      let bytes = writer.bytesToSync
+      writer.finishWrites()
+      (written, left) = (written + bytes, left - bytes)
+      guard written >= Self.aheadBytes, left >= Self.aheadBytes, choice.isTogether(writers.count) else { continue }
+      journal?.writeBackAll()
+      written = 0
+    }
+  }
+
   /// Performs the writers' pending syncs. Small amounts go through the journal, using `memory` as its buffer.
   func finish(_ writers: [LogWriter], by memory: AlignedMemory) {
     if let journal, let outcome = append(writers, to: journal, by: memory) {
@@ -44,10 +65,10 @@ final class GroupSync {
   private func append(
     _ writers: [LogWriter], to journal: Journal, by memory: AlignedMemory
   ) -> Result<Void, LogFailure>? {
-    var pieces: [JournalPiece] = []
+    defer { pieces.empty() }
     for writer in writers where writer.wantsSync {
       guard let recent = writer.recent else { return nil }
-      pieces.append(contentsOf: recent)
+      for piece in recent { pieces.append(piece) }
     }
     return pieces.isEmpty ? nil : journal.append(pieces, by: memory)
   }

@@ -50,10 +50,10 @@ final class LogWriter: @unchecked Sendable {
   let files: PartitionFiles
   /// The buffer for large writes that bypass the page cache; nil if writes should be cached.
   var passing: AlignedMemory?
-  /// True while the thread works on a group that includes this log.
-  private var isInGroup = false
+  /// The thread's runs, while it works on a group that includes this log.
+  private var runs: WriteRuns?
   /// The group's writes not yet covered by a sync; nil if there are earlier ones as well.
-  private(set) var recent: [JournalPiece]?
+  private(set) var recent: Handful<JournalPiece>?
   /// Events for the log, to be taken by the writer's thread.
   private(set) var outcomes: [DiskOutcome] = []
   private var refusedGeneration: UInt32?
@@ -79,6 +79,9 @@ final class LogWriter: @unchecked Sendable {
     return outcomes
   }
 
+  /// Takes the outcomes in exchange for an empty list.
+  func takeOutcomes(into list: inout [DiskOutcome]) { swap(&list, &outcomes) }
+
   /// Removed files, to be released on a thread that does not write.
   func takeRemoved() -> [FileReference] {
     guard !removed.isEmpty else { return [] }
@@ -93,16 +96,16 @@ final class LogWriter: @unchecked Sendable {
   }
 
   /// Joins the thread's current group. Returns false if it already has.
-  func beginGroup() -> Bool {
-    guard !isInGroup else { return false }
-    isInGroup = true
-    recent = unsynced == nil ? [] : nil
+  func beginGroup(_ runs: WriteRuns) -> Bool {
+    guard self.runs == nil else { return false }
+    self.runs = runs
+    recent = unsynced == nil ? Handful.none : nil
     return true
   }
 
   /// Leaves the group. Its bytes may be freed.
   func endGroup() {
-    isInGroup = false
+    runs = nil
     recent = nil
   }
 
@@ -123,7 +126,7 @@ final class LogWriter: @unchecked Sendable {
     // A span avoids copying each of the many operations.
     let operations = operations.span
     for index in operations.indices {
-      if stop == nil { perform(operations[index], of: operations.count) } else { ahead.append(operations[index]) }
+      if stop == nil { perform(operations[index]) } else { ahead.append(operations[index]) }
     }
   }
 
@@ -133,13 +136,14 @@ final class LogWriter: @unchecked Sendable {
     perform(operations)
   }
 
-  private func perform(_ operation: borrowing DiskOperation, of count: Int) {
+  private func perform(_ operation: borrowing DiskOperation) {
     guard !isRefused(operation.generation) else { return }
     switch operation.effect {
     case .write(let at, _, let end):
       if let run, !run.isFollowed(by: at, generation: operation.generation) { finishWrites() }
       guard !isRefused(operation.generation) else { return }
-      if run == nil { run = WriteRun(start: at, generation: operation.generation, count: count) }
+      let generation = operation.generation
+      if run == nil { run = runs?.begin(at: at, generation: generation) ?? WriteRun(start: at, generation: generation) }
       run?.append(operation, end: end)
     case .sync(let through, indexes: false):
       wantedSync = (through, operation.generation)
@@ -235,7 +239,7 @@ final class LogWriter: @unchecked Sendable {
 
   /// Hands all collected writes to the operating system.
   func finishWrites() {
-    guard var run = run.take() else { return }
+    guard let run = run.take() else { return }
     var written = 0
     do {
       let file = try records(of: run.start.segment)
@@ -252,6 +256,9 @@ final class LogWriter: @unchecked Sendable {
 
   /// True if a sync is pending.
   var wantsSync: Bool { wantedSync != nil }
+
+  /// The size of the collected writes, if a sync is pending.
+  var bytesToSync: Int { wantsSync ? run.map { $0.end.position - $0.start.position } ?? 0 : 0 }
 
   /// Starts writing back what `finishSync` will wait for, so that the disk works on several files at once.
   func beginSync() {
@@ -316,7 +323,7 @@ final class LogWriter: @unchecked Sendable {
   private func synced(_ segment: SegmentID) {
     guard unsynced?.segment == segment else { return }
     unsynced = nil
-    if isInGroup { recent = [] }
+    if runs != nil { recent = Handful.none }
   }
 
   private func syncFiles(of segment: SegmentID) throws(LogFailure) {

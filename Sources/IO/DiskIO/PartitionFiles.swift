@@ -59,10 +59,9 @@ final class FileCache: Sendable {
   func file(_ key: Key) -> FileReference? {
     state.withLock { state in
       state.clock += 1
-      guard var entry = state.files[key] else { return nil }
-      entry.lastUse = state.clock
-      state.files[key] = entry
-      return entry.reference
+      guard let index = state.files.index(forKey: key) else { return nil }
+      state.files.values[index].lastUse = state.clock
+      return state.files.values[index].reference
     }
   }
 

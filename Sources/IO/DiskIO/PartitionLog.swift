@@ -50,7 +50,7 @@ public final class PartitionLog {
 
   private let decisions: LogDecisions
   var log: SegmentedLog {
-    get { decisions.log }
+    _read { yield decisions.log }
     _modify { yield &decisions.log }
   }
   let files: PartitionFiles
@@ -60,11 +60,8 @@ public final class PartitionLog {
   let decompressor: LogDecompressor?
   /// Created when there is something to write.
   private var writer: LogWriter?
-  private var operations: [DiskOperation] = []
-  /// The size of the batches in `operations`.
-  private var operationsBytes = 0
-  /// The number of operations in the last handover.
-  private var lastOperationsCount = 0
+  /// The operations of this tick, if there are any.
+  private var handover: Handover?
   var effects: [LogEffect] = []
   var compaction = CompactionTrack()
   private var syncedWaiters: [Waiter] = []
@@ -73,7 +70,7 @@ public final class PartitionLog {
   private var closeWaiter: ((Result<Void, LogFailure>) -> Void)?
   /// True once `close` has been called. The log is no longer used, and another log may take over its folder.
   private(set) var isClosing = false
-  /// The number of handovers that the writing thread has not finished.
+  /// The number of unfinished handovers, including that of this tick.
   private var handoversCount = 0
   /// Called when there are no more unfinished handovers.
   private var whenIdle: (() -> Void)?
@@ -179,8 +176,8 @@ public final class PartitionLog {
     RecordBatchStamp.stamp(bytes, baseOffset: place.offset, leaderEpoch: leaderEpoch)
     tail.append(UnsafeRawBufferPointer(bytes), body, at: place, layout: log.layout)
     threads.gathering.value.waitingBytes += batch.count
-    operationsBytes += batch.count
     ask(head: head, body: body)
+    handover?.sizeInBytes += batch.count
     if sync == .soon, !isSyncComing {
       isSyncComing = true
       threads.syncSoon(self)
@@ -318,7 +315,7 @@ public final class PartitionLog {
   /// Fails the log because another file on its disk has. A later sync would succeed without what has been lost.
   public func fail(_ failure: LogFailure) {
     guard log.state.isLasting else { return }
-    performed([DiskOutcome(event: .failed(failure), generation: log.generation)], bytes: 0)
+    performed([DiskOutcome(event: .failed(failure), generation: log.generation)])
   }
 
   /// Retries what a full disk has prevented. Call it periodically.
@@ -339,7 +336,7 @@ public final class PartitionLog {
   /// Syncs everything, marks the log as cleanly closed, and closes its files. `completion` runs when that is done.
   public func close(completion: @escaping (Result<Void, LogFailure>) -> Void) {
     isClosing = true
-    if log.state != .open, log.state != .closed, handoversCount > 0 || !operations.isEmpty {
+    if log.state != .open, log.state != .closed, handoversCount > 0 {
       // Pending operations must not touch the files of a new log in the same folder.
       whenIdle = { [self] in close(completion: completion) }
       return
@@ -376,15 +373,14 @@ public final class PartitionLog {
   /// Queues the collected effects. `head` and `body` belong to the only `write` among them.
   func ask(head: ByteSlice = .empty, body: ByteSlice = .empty) {
     guard !effects.isEmpty else { return }
-    if operations.isEmpty {
-      thread.gather(self)
-      operations.reserveCapacity(min(lastOperationsCount, 256))
-    }
+    if self.handover == nil { handoversCount += 1 }
+    let handover = self.handover ?? thread.beginHandover(of: self)
+    self.handover = handover
     for effect in effects {
       if case .write = effect {
-        operations.append(DiskOperation(effect: effect, generation: log.generation, head: head, body: body))
+        handover.operations.append(DiskOperation(effect: effect, generation: log.generation, head: head, body: body))
       } else {
-        operations.append(DiskOperation(effect: effect, generation: log.generation))
+        handover.operations.append(DiskOperation(effect: effect, generation: log.generation))
       }
     }
     effects.removeAll(keepingCapacity: true)
@@ -402,34 +398,28 @@ public final class PartitionLog {
     if syncedWaiters.isEmpty { syncedWaiters = [] }
     tail.letGo()
     // The writer must stay while the disk may still report a failure.
-    guard handoversCount == 0, operations.isEmpty, writer?.isAtRest ?? true else { return }
+    guard handoversCount == 0, writer?.isAtRest ?? true else { return }
     writer = nil
     for file in LogFile.segment(log.end.segment) { files.forget(file) }
   }
 
-  func takeOperations() -> FolderThreads.Handover {
-    defer {
-      operations = []
-      operationsBytes = 0
-    }
-    lastOperationsCount = operations.count
-    handoversCount += 1
-    let writer = self.writer ?? LogWriter(files: files)
-    self.writer = writer
-    return FolderThreads.Handover(
-      log: LoopBound(self, on: thread.loop), writer: writer, operations: operations,
-      sizeInBytes: operationsBytes, tellsWritten: tellsWritten, passesCache: passesCache)
+  /// Readies this tick's handover for the writing thread.
+  func complete(_ handover: Handover) {
+    self.handover = nil
+    writer = writer ?? LogWriter(files: files)
+    handover.writer = writer
+    handover.tellsWritten = tellsWritten
+    handover.passesCache = passesCache
   }
 
   /// Called when all operations of a handover have been performed or refused.
-  func finished(_ outcomes: [DiskOutcome], bytes: Int) {
+  func finished(_ outcomes: [DiskOutcome]) {
     handoversCount -= 1
-    performed(outcomes, bytes: bytes)
-    if handoversCount == 0, operations.isEmpty, let idle = whenIdle.take() { idle() }
+    performed(outcomes)
+    if handoversCount == 0, let idle = whenIdle.take() { idle() }
   }
 
-  func performed(_ outcomes: [DiskOutcome], bytes: Int) {
-    threads.gathering.value.waitingBytes -= bytes
+  func performed(_ outcomes: [DiskOutcome]) {
     guard !outcomes.isEmpty else { return }
     var failure: LogFailure?
     for outcome in outcomes {
@@ -454,6 +444,7 @@ public final class PartitionLog {
 
   /// Completes the waiters whose offset has been reached and, after a failure, those whose offset never will be.
   private func finishWaiters(failure: LogFailure?) {
+    guard failure != nil || !writtenWaiters.isEmpty || !syncedWaiters.isEmpty else { return }
     // A completion may append at once, so the log must not be in use here.
     let done =
       Self.takeDone(&writtenWaiters, through: log.writtenEnd.offset)
@@ -469,7 +460,7 @@ public final class PartitionLog {
     for waiter in given { waiter.completion(.failure(failure)) }
     guard let closed = closeWaiter.take() else { return }
     // Pending operations must not touch the files of a new log in the same folder.
-    if handoversCount == 0, operations.isEmpty {
+    if handoversCount == 0 {
       closed(.failure(failure))
     } else {
       whenIdle = { closed(.failure(failure)) }

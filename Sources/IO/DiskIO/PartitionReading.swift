@@ -16,6 +16,23 @@ public struct LogRead: Sendable {
   public let next: BatchPlace
   /// The position of the first batch in its segment.
   public var position: Int { next.position.position - batches.count }
+
+  fileprivate init(_ found: FoundBatches, in payload: Payload) {
+    batches = payload
+    baseOffset = found.start.offset
+    nextOffset = found.nextOffset
+    next = found.next
+  }
+}
+
+/// How a read checks batches that are in the page cache. Others are always checked, by a lookup.
+public enum ReadCheck: Sendable {
+  /// Not at all, because the caller or its receiver will.
+  case none
+  /// At once, on the loop.
+  case atOnce
+  /// By a lookup, which tells what is wrong with them.
+  case lookUp
 }
 
 extension Payload {
@@ -56,15 +73,14 @@ extension PartitionLog {
   /// Reads whole batches from `offset` on, if their position is known and they are in memory. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
   ///
-  /// `checked` forces a lookup, which checks the batches. `verified` checks those in the page cache at once, for a caller
-  /// that will not look at them. `deleted` includes deleted records that still exist. Without `tail`, the bytes come
-  /// from the file even if the log has them in memory.
+  /// `deleted` includes deleted records that still exist. Without `tail`, the bytes come from the file even if the log
+  /// has them in memory.
   public func read(
     from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, deleted: Bool = false,
-    checked: Bool = false, verified: Bool = false, tail usesTail: Bool = true
+    check: ReadCheck = .none, tail usesTail: Bool = true
   ) throws(LogFailure) -> LogReadAnswer {
     switch log.read(
-      from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: checked)
+      from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
     {
     case .nothing:
       tail.want()
@@ -73,45 +89,45 @@ extension PartitionLog {
     case .lookUp(let search): return .lookUp(search)
     case .found(let batches):
       if usesTail, let read = readTail(batches, from: offset, below: limit) { return .read(read) }
-      let read = try Self.read(batches, files)
-      guard case .file(let range) = read.batches else { return .read(read) }
-      if !SystemCalls.isInMemory(range) || verified && !areIntact(batches, at: range),
+      let range = try Self.range(of: batches, files)
+      let payload = !SystemCalls.isInMemory(range) ? nil : check == .none ? .file(range) : verified(batches, at: range)
+      if payload == nil,
         case .lookUp(let search) = log.read(
           from: offset, bytesMax: bytesMax, below: limit, hint: batches.first, deleted: deleted, checked: true)
       {
         return .lookUp(search)
       }
-      noteRead(batches.start.segment, range.offset..<range.offset + range.count) { [log] place in
+      noteRead(batches.start.segment, range.offset..<range.offset + range.count, isCold: false) { place in
         let isBehindEnd = batches.start.segment == log.end.segment && place >= log.end.position
         return isBehindEnd || SystemCalls.isInMemory(FileRange(file: range.file, offset: place, count: 1))
       }
-      return .read(read)
+      return .read(LogRead(batches, in: payload ?? .file(range)))
     }
   }
 
-  /// True if the batches, which must be in the page cache, are what was written. Otherwise only a lookup can tell.
-  private func areIntact(_ batches: FoundBatches, at range: FileRange) -> Bool {
-    guard let bytes = thread.scratch(range.count),
-      (try? SystemCalls.read(range.file, at: range.offset, into: bytes, name: "a segment")) == range.count
-    else { return false }
+  /// The batches, which must be in the page cache, if they are what was written. Otherwise only a lookup can tell.
+  private func verified(_ batches: FoundBatches, at range: FileRange) -> Payload? {
+    guard let (storage, isSendable) = thread.memory(forReading: range.count) else { return nil }
+    let bytes = UnsafeMutableRawBufferPointer(start: storage.base, count: range.count)
+    guard (try? SystemCalls.read(range.file, at: range.offset, into: bytes, name: "a segment")) == range.count else {
+      return nil
+    }
     var sequence = RecordBatchSequence(UnsafeRawBufferPointer(bytes))
     var expected = batches.start.offset
-    while let batch = try? sequence.next() {
-      guard batch.header.baseOffset == expected, batch.header.leaderEpoch == log.epochs.epoch(at: expected),
-        (try? batch.validateChecksum()) != nil
-      else { return false }
-      expected = batch.header.nextOffset
+    while expected < batches.nextOffset {
+      guard let header = sequence.nextIntact(at: expected)?.header, header.leaderEpoch == log.epochs.epoch(at: expected)
+      else { return nil }
+      expected = header.nextOffset
     }
-    return sequence.position == range.count && expected == batches.nextOffset
+    guard sequence.position == range.count, expected == batches.nextOffset else { return nil }
+    return isSendable ? .bytes(ByteSlice(storage, count: range.count)) : .file(range)
   }
 
-  /// Evicts what a reader of old records has left in the page cache. `isInMemory` tells whether another position in the
-  /// segment is cached; nil means that this read had to wait for the disk.
-  private func noteRead(_ segment: SegmentID, _ range: Range<Int>, isInMemory: ((Int) -> Bool)?) {
+  /// Evicts what a reader of old records has left in the page cache. A read `isCold` if it had to wait for the disk.
+  /// `isInMemory` tells whether another position in the segment is cached.
+  private func noteRead(_ segment: SegmentID, _ range: Range<Int>, isCold: Bool, isInMemory: (Int) -> Bool) {
     let key = files.key(.records(segment))
-    guard
-      let left = threads.gathering.value.coldReads.note(
-        key, range, isCold: isInMemory == nil, isInMemory: isInMemory ?? { _ in false })
+    guard let left = threads.gathering.value.coldReads.note(key, range, isCold: isCold, isInMemory: isInMemory)
     else { return }
     look { (files) throws(LogFailure) in
       SystemCalls.letGoOfCached(try files.open(.records(segment)), left)
@@ -129,9 +145,7 @@ extension PartitionLog {
       }
       batches = first
     }
-    guard let bytes = tail.bytes(of: batches, layout: log.layout) else { return nil }
-    return LogRead(
-      batches: .bytes(bytes), baseOffset: batches.start.offset, nextOffset: batches.nextOffset, next: batches.next)
+    return tail.bytes(of: batches, layout: log.layout).map { LogRead(batches, in: .bytes($0)) }
   }
 
   /// Searches the disk on the reading thread. The result is nil if there is nothing below the limit after all.
@@ -145,11 +159,11 @@ extension PartitionLog {
       let cold = try Self.fetch(search, files)
       let answer = try search.perform(on: storage)
       guard let batches = answer.batches else { return (nil, answer.isIndexWrong, cold) }
-      return (try Self.read(batches, files), answer.isIndexWrong, cold)
+      return (LogRead(batches, in: .file(try Self.range(of: batches, files))), answer.isIndexWrong, cold)
     } completion: { [weak self] result in
       if case .success(let answer) = result {
         if answer.isIndexWrong { self?.mendIndexes(of: search.segment.id) }
-        if let cold = answer.cold { self?.noteRead(search.segment.id, cold, isInMemory: nil) }
+        if let cold = answer.cold { self?.noteRead(search.segment.id, cold, isCold: true) { _ in false } }
       }
       if case .failure = result, let self, layout != log.layout {
         // The segment may have been removed in the meantime, or replaced by a compacted one.
@@ -173,7 +187,7 @@ extension PartitionLog {
     _ search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     do throws(LogFailure) {
-      switch try read(from: search.offset, bytesMax: search.bytesMax, below: search.limit, checked: true) {
+      switch try read(from: search.offset, bytesMax: search.bytesMax, below: search.limit, check: .lookUp) {
       case .nothing: completion(.success(nil))
       case .outOfRange: completion(.failure(.deleted(search.offset)))
       case .read(let read): completion(.success(read))
@@ -194,11 +208,9 @@ extension PartitionLog {
     } catch { completion(.failure(error)) }
   }
 
-  private static func read(_ batches: FoundBatches, _ files: PartitionFiles) throws(LogFailure) -> LogRead {
+  private static func range(of batches: FoundBatches, _ files: PartitionFiles) throws(LogFailure) -> FileRange {
     let file = try files.open(.records(batches.start.segment))
-    return LogRead(
-      batches: .file(FileRange(file: file, offset: batches.start.position, count: batches.sizeInBytes)),
-      baseOffset: batches.start.offset, nextOffset: batches.nextOffset, next: batches.next)
+    return FileRange(file: file, offset: batches.start.position, count: batches.sizeInBytes)
   }
 
   /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none.

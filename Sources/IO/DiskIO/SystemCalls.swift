@@ -28,35 +28,31 @@ enum SystemCalls {
     return descriptor
   }
 
-  /// Writes all bytes of `parts` consecutively, starting at `position`. `progress` is called after each partial write.
+  /// Writes all bytes of `parts`, none of which is empty, from `position` on. `progress` is called after each write.
   static func write(
-    _ descriptor: Int32, _ parts: inout [iovec], at position: Int, file: @autoclosure () -> String,
+    _ descriptor: Int32, parts: UnsafeBufferPointer<iovec>, at position: Int, file: @autoclosure () -> String,
     progress: (Int) -> Void = { _ in }
   ) throws(LogFailure) {
-    var position = position
-    var first = 0
+    var (position, first, doneOfFirst) = (position, 0, 0)
     while first < parts.count {
-      let count = min(parts.count - first, 1024)
-      let written = parts.withUnsafeBufferPointer { buffer in
-        pwritev(descriptor, buffer.baseAddress! + first, Int32(count), off_t(position))
-      }
+      var rest = iovec(iov_base: parts[first].iov_base + doneOfFirst, iov_len: parts[first].iov_len - doneOfFirst)
+      let written =
+        doneOfFirst > 0
+        ? pwritev(descriptor, &rest, 1, off_t(position))
+        : pwritev(descriptor, parts.baseAddress! + first, Int32(min(parts.count - first, 1024)), off_t(position))
       guard written >= 0 else {
         let code = errno
         if code == EINTR { continue }
         throw failure("writing", file(), code: code)
       }
       // Without this, a disk that accepts nothing but reports no error would cause an endless loop.
-      guard written > 0 || parts[first].iov_len == 0 else { throw failure("writing", file(), code: ENOSPC) }
+      guard written > 0 else { throw failure("writing", file(), code: ENOSPC) }
       position += written
       progress(written)
-      var rest = written
-      while first < parts.count, rest >= parts[first].iov_len {
-        rest -= parts[first].iov_len
+      doneOfFirst += written
+      while first < parts.count, doneOfFirst >= parts[first].iov_len {
+        doneOfFirst -= parts[first].iov_len
         first += 1
-      }
-      if rest > 0 {
-        parts[first].iov_base += rest
-        parts[first].iov_len -= rest
       }
     }
   }
@@ -65,8 +61,10 @@ enum SystemCalls {
     _ descriptor: Int32, _ bytes: UnsafeRawBufferPointer, at position: Int, file: @autoclosure () -> String
   ) throws(LogFailure) {
     guard !bytes.isEmpty else { return }
-    var parts = [iovec(iov_base: UnsafeMutableRawPointer(mutating: bytes.baseAddress), iov_len: bytes.count)]
-    try write(descriptor, &parts, at: position, file: file())
+    let part = iovec(iov_base: UnsafeMutableRawPointer(mutating: bytes.baseAddress), iov_len: bytes.count)
+    try withUnsafePointer(to: part) { (part) throws(LogFailure) in
+      try write(descriptor, parts: UnsafeBufferPointer(start: part, count: 1), at: position, file: file())
+    }
   }
 
   static func write(

@@ -23,10 +23,15 @@ final class WorkQueue<Item: Sendable>: @unchecked Sendable {
 
   /// Appends items. Returns false if the queue is closed.
   @discardableResult
-  func append(_ more: [Item]) -> Bool {
+  func append(_ more: [Item]) -> Bool { add { $0.append(contentsOf: more) } }
+
+  /// Appends one item, unless the queue is closed.
+  func append(_ item: Item) { _ = add { $0.append(item) } }
+
+  private func add(_ add: (inout [Item]) -> Void) -> Bool {
     pthread_mutex_lock(mutex)
     let isTaken = !isClosed
-    if isTaken { items.append(contentsOf: more) }
+    if isTaken { add(&items) }
     pthread_mutex_unlock(mutex)
     // Signal after unlocking, or the woken thread would block on the mutex.
     if isTaken { pthread_cond_signal(condition) }
@@ -35,12 +40,12 @@ final class WorkQueue<Item: Sendable>: @unchecked Sendable {
 
   /// Waits for items and takes all of them. Returns nil when the queue is closed and empty.
   func takeAll() -> [Item]? {
-    take { items in
-      var taken: [Item] = []
-      swap(&taken, &items)
-      return taken
-    }
+    var taken: [Item] = []
+    return takeAll(into: &taken) ? taken : nil
   }
+
+  /// Like `takeAll`, in exchange for an empty list whose memory the queue goes on with.
+  func takeAll(into list: inout [Item]) -> Bool { take { swap(&list, &$0) } != nil }
 
   /// Like `takeAll`, but takes only the oldest item. For queues with several consumers.
   func takeFirst() -> Item? { take { $0.removeFirst() } }

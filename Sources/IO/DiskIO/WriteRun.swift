@@ -5,19 +5,24 @@ internal import SegmentedLog
 
 /// Consecutive batches of a segment, written with one call. The operations that they come from must stay alive until
 /// then.
-struct WriteRun {
+final class WriteRun {
   private static let countMax = 500
-  let start: LogPosition
-  let generation: UInt32
+  private(set) var start: LogPosition
+  private(set) var generation: UInt32
   private var parts = WriteParts()
   private var ends: [LogPosition] = []
 
-  /// Begins a run of about `count` batches.
-  init(start: LogPosition, generation: UInt32, count: Int) {
+  init(start: LogPosition, generation: UInt32) {
     self.start = start
     self.generation = generation
-    parts.reserve(2 * min(count, Self.countMax))
-    ends.reserveCapacity(min(count, Self.countMax))
+  }
+
+  /// Begins another run in the same memory.
+  func begin(at start: LogPosition, generation: UInt32) {
+    self.start = start
+    self.generation = generation
+    parts.removeAll()
+    ends.removeAll(keepingCapacity: true)
   }
 
   var end: LogPosition { ends.last ?? start }
@@ -27,7 +32,7 @@ struct WriteRun {
       && ends.count < Self.countMax
   }
 
-  mutating func append(_ operation: borrowing DiskOperation, end: LogPosition) {
+  func append(_ operation: borrowing DiskOperation, end: LogPosition) {
     parts.append(operation.head)
     parts.append(operation.body)
     ends.append(end)
@@ -43,11 +48,10 @@ struct WriteRun {
   func end(within count: Int) -> LogPosition? { ends.last { $0.position - start.position <= count } }
 
   /// Writes the batches to `file`. With `memory`, the whole blocks of a large run are written with direct I/O.
-  mutating func write(
+  func write(
     to file: FileReference, past memory: AlignedMemory?, of files: PartitionFiles, progress: (Int) -> Void
   ) throws(LogFailure) {
-    var parts = WriteParts()
-    swap(&parts, &self.parts)
+    var parts = parts
     let (segment, end) = (start.segment, end)
     /// Only needed for errors.
     func name() -> String { files.path(.records(segment)) }
@@ -92,14 +96,40 @@ struct WriteRun {
   }
 }
 
+/// The runs of a writing thread, reused from one group to the next.
+final class WriteRuns {
+  private static let keptMax = 512
+  private var kept: [WriteRun] = []
+  private var usedCount = 0
+
+  func begin(at start: LogPosition, generation: UInt32) -> WriteRun {
+    defer { usedCount += 1 }
+    guard usedCount < kept.count else {
+      let run = WriteRun(start: start, generation: generation)
+      if kept.count < Self.keptMax { kept.append(run) }
+      return run
+    }
+    kept[usedCount].begin(at: start, generation: generation)
+    return kept[usedCount]
+  }
+
+  /// Call it when all runs have been written.
+  func endGroup() { usedCount = 0 }
+}
+
 /// Scattered bytes, taken from the front. The caller must keep them alive.
 struct WriteParts {
   private var parts: [iovec] = []
   private var first = 0
+  private var takenOfFirst = 0
   /// The number of bytes left.
   private(set) var count = 0
 
-  mutating func reserve(_ partsCount: Int) { parts.reserveCapacity(partsCount) }
+  /// Forgets the bytes, but keeps the room for them.
+  mutating func removeAll() {
+    parts.removeAll(keepingCapacity: true)
+    (first, takenOfFirst, count) = (0, 0, 0)
+  }
 
   mutating func append(_ slice: ByteSlice) { slice.withUnsafeBytes { append($0) } }
 
@@ -117,15 +147,11 @@ struct WriteParts {
   /// The next contiguous bytes, at most `wanted`.
   mutating func take(_ wanted: Int) -> UnsafeRawBufferPointer? {
     guard first < parts.count, wanted > 0 else { return nil }
-    let part = parts[first]
-    let taken = min(wanted, part.iov_len)
+    let (start, left) = (parts[first].iov_base + takenOfFirst, parts[first].iov_len - takenOfFirst)
+    let taken = min(wanted, left)
     count -= taken
-    if taken == part.iov_len {
-      first += 1
-    } else {
-      parts[first] = iovec(iov_base: part.iov_base + taken, iov_len: part.iov_len - taken)
-    }
-    return UnsafeRawBufferPointer(start: part.iov_base, count: taken)
+    (first, takenOfFirst) = taken == left ? (first + 1, 0) : (first, takenOfFirst + taken)
+    return UnsafeRawBufferPointer(start: start, count: taken)
   }
 
   /// Writes the next `wanted` bytes to the file, starting at `position`.
@@ -133,19 +159,15 @@ struct WriteParts {
     _ descriptor: Int32, upTo wanted: Int, at position: Int, file: @autoclosure () -> String,
     progress: (Int) -> Void
   ) throws(LogFailure) {
-    if first == 0, wanted == count {
-      var all: [iovec] = []
-      swap(&all, &parts)
-      count = 0
-      return try SystemCalls.write(descriptor, &all, at: position, file: file(), progress: progress)
+    var taken = WriteParts()
+    if first == 0, takenOfFirst == 0, wanted == count {
+      swap(&taken, &self)
+    } else {
+      taken.parts.reserveCapacity(parts.count - first)
+      while let bytes = take(wanted - taken.count) { taken.append(bytes) }
     }
-    var left = wanted
-    var taken: [iovec] = []
-    taken.reserveCapacity(parts.count - first)
-    while let bytes = take(left) {
-      taken.append(iovec(iov_base: UnsafeMutableRawPointer(mutating: bytes.baseAddress), iov_len: bytes.count))
-      left -= bytes.count
+    try taken.parts.withUnsafeBufferPointer { (parts) throws(LogFailure) in
+      try SystemCalls.write(descriptor, parts: parts, at: position, file: file(), progress: progress)
     }
-    try SystemCalls.write(descriptor, &taken, at: position, file: file(), progress: progress)
   }
 }

@@ -4,6 +4,12 @@ internal import Glibc
 public import Model
 internal import Synchronization
 
+/// An object that finishes some of its work later in the tick; see `EventLoop.finishLater`.
+public protocol DeferredWork: AnyObject {
+  /// Called on the object's loop.
+  func finishDeferred()
+}
+
 /// A libuv loop on its own thread, to which connections, partitions and groups belong.
 ///
 /// Only the loop's thread touches what belongs to it, so no locks are needed. Other threads hand work over with
@@ -18,12 +24,19 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     /// A job of a task that prefers this loop as its executor.
     case task(UnownedJob, Unmanaged<LoopTasks>)
     case closure(@Sendable () -> Void)
+    case deferred(Deferred)
     /// A placeholder for a job that has started.
     case done
   }
 
+  /// Never leaves the loop's thread.
+  private struct Deferred: @unchecked Sendable { let work: any DeferredWork }
+
   /// The maximum number of jobs to run before handling sockets and timers again.
   private static let burst = 1024
+  /// How long a tick may go on with a large input. Otherwise, a client, a loop and a disk thread would pass all requests
+  /// in flight to each other at once, and only one of them would work at a time.
+  private static let tickMax = Duration.microseconds(400)
 
   /// The name of the loop's thread.
   public let name: String
@@ -50,6 +63,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   /// Jobs to hand over to other loops at the end of this tick.
   private var outboxes: [(target: EventLoop, jobs: [Job])] = []
   private var spinning = false
+  private var isTicking = false
   private var tickTime: Instant?
   /// True once everything on the loop is being closed. From then on, nothing may schedule timers or connect.
   private(set) var isEnding = false
@@ -192,6 +206,18 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     }
   }
 
+  /// Lets `work` finish after all jobs that are already waiting. Unlike a closure, this allocates nothing.
+  public func finishLater(_ work: any DeferredWork) {
+    precondition(isCurrent, "not on loop \(name)")
+    jobs.append(.deferred(Deferred(work: work)))
+  }
+
+  /// Ends the tick early if it has lasted long, so that other threads can start on what it has produced so far. Call it
+  /// between two pieces of input, where jobs and hooks may run.
+  public func endTickIfLong() {
+    if !isTicking, monotonicNow() - now > Self.tickMax { tick() }
+  }
+
   private func sendOutboxes() {
     for index in outboxes.indices where !outboxes[index].jobs.isEmpty {
       outboxes[index].target.enqueue(all: &outboxes[index].jobs)
@@ -245,6 +271,8 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
       return
     }
     tickTime = nil
+    isTicking = true
+    defer { isTicking = false }
     inbox.withLock { inbox in
       if jobs.isEmpty {
         swap(&inbox.jobs, &jobs)
@@ -275,6 +303,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
       case .task(let job, let tasks):
         job.runSynchronously(on: tasks._withUnsafeGuaranteedRef { $0.asUnownedTaskExecutor() })
       case .closure(let body): body()
+      case .deferred(let deferred): deferred.work.finishDeferred()
       case .done: break
       }
       done += 1

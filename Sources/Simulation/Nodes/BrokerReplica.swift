@@ -107,7 +107,8 @@ final class BrokerReplica {
     handle(
       .produceReceived(
         ProduceBatches(
-          request: id, batches: headers, acks: acks, leaderEpoch: writer?.leaderEpoch, writerEpoch: writer?.number)))
+          request: id, batches: Handful(headers), acks: acks, leaderEpoch: writer?.leaderEpoch,
+          writerEpoch: writer?.number)))
     world.after(.seconds(5), broker) { [weak self] in self?.handle(.produceTimedOut(id)) }
   }
 
@@ -208,7 +209,7 @@ final class BrokerReplica {
       handle(
         .batchesReceived(
           ReplicaBatches(
-            request: id, leaderEpoch: epoch, baseOffset: base, batches: stored.map(\.header),
+            request: id, leaderEpoch: epoch, baseOffset: base, batches: Handful(stored.map(\.header)),
             highWatermark: highWatermark, logStartOffset: logStart)))
       requests[id] = nil
     }

@@ -41,9 +41,11 @@ func fuzzProduce(_ bytes: UnsafeRawBufferPointer) {
   let topic = topics[number % topics.count]
   _ = ProducePlan.isHeavy(request, topic.configuration)
   do throws(Refusal) {
-    let plan = try ProducePlan(
-      request, topic: CalledTopic(topic), now: Timestamp(1_700_000_000_000), turn: number, memory: ByteCutter())
-    for write in plan.writes { check(write, topic) }
+    var writes: [PartitionWrite] = []
+    try ProducePlan.add(
+      request, to: &writes, topic: CalledTopic(topic), now: Timestamp(1_700_000_000_000), turn: number,
+      memory: ByteCutter())
+    for write in writes { check(write, topic) }
   } catch {
     guard !error.message.isEmpty else { fatalError("a refusal without a reason") }
   }

@@ -100,28 +100,26 @@ public struct FollowerFeed: Sendable {
   ) {
     drop(place)
     lastTurn += 1
-    entries[place] = Entry(
-      turn: lastTurn, position: position, credit: credit, news: told, told: told, sentAt: now)
-    enqueue(place)
+    store(Entry(turn: lastTurn, position: position, credit: credit, news: told, told: told, sentAt: now), for: place)
   }
 
   private mutating func creditGiven(_ place: TopicPartition, _ bytes: Int) {
-    guard let entry = entries[place], bytes > 0 else { return }
+    guard var entry = entries[place], bytes > 0 else { return }
     // Bytes still being read have not been sent, so the follower cannot have returned them as credit.
     let taken = min(bytes, entry.underWay - (entry.reading ?? 0))
-    entries[place]?.underWay -= taken
+    entry.underWay -= taken
     underWay -= taken
     let (credit, overflow) = entry.credit.addingReportingOverflow(bytes)
-    entries[place]?.credit = overflow ? .max / 2 : credit
-    enqueue(place)
+    entry.credit = overflow ? .max / 2 : credit
+    store(entry, for: place)
   }
 
   private mutating func grown(_ place: TopicPartition, _ news: FeedNews) {
-    guard let entry = entries[place] else { return }
-    entries[place]?.news = news
-    entries[place]?.grownBy += max(0, news.writtenEndOffset - entry.news.writtenEndOffset)
-    if entry.news.isCatchingUp != news.isCatchingUp { entries[place]?.queue = nil }
-    enqueue(place)
+    guard var entry = entries[place] else { return }
+    entry.grownBy += max(0, news.writtenEndOffset - entry.news.writtenEndOffset)
+    if entry.news.isCatchingUp != news.isCatchingUp { entry.queue = nil }
+    entry.news = news
+    store(entry, for: place)
   }
 
   private mutating func drop(_ place: TopicPartition) {
@@ -146,21 +144,21 @@ public struct FollowerFeed: Sendable {
       // There was nothing to read; wait until the log has grown.
       entry.news.writtenEndOffset = min(entry.news.writtenEndOffset, entry.position)
     }
-    entries[read.place] = entry
-    enqueue(read.place)
+    store(entry, for: read.place)
   }
 
-  /// Queues the partition if it has batches or news to send.
-  private mutating func enqueue(_ place: TopicPartition) {
-    guard let entry = entries[place] else { return }
+  /// Stores a changed entry, and queues the partition if it has batches or news to send.
+  private mutating func store(_ changed: Entry, for place: TopicPartition) {
+    var entry = changed
     if entry.queue == nil, entry.canRead {
-      entries[place]?.queue = entry.news.isCatchingUp ? .catchUp : .live
+      entry.queue = entry.news.isCatchingUp ? .catchUp : .live
       if entry.news.isCatchingUp { catchUp.append(place) } else { live.append(place) }
     }
     if entry.hasNews, !entry.awaitsTelling {
-      entries[place]?.awaitsTelling = true
+      entry.awaitsTelling = true
       untold.append(place)
     }
+    entries[place] = entry
   }
 
   // MARK: Turns
@@ -184,12 +182,13 @@ public struct FollowerFeed: Sendable {
   @discardableResult
   private mutating func read(_ place: TopicPartition, _ queue: Queue, into effects: inout [FeedEffect]) -> Int {
     // Skips a partition that has changed queues or been dropped.
-    guard let entry = entries[place], entry.queue == queue else { return 0 }
-    entries[place]?.queue = nil
+    guard var entry = entries[place], entry.queue == queue else { return 0 }
+    defer { entries[place] = entry }
+    entry.queue = nil
     guard entry.canRead else { return 0 }
     let bytes = min(limits.readBytesMax, entry.credit)
-    entries[place]?.reading = bytes
-    entries[place]?.underWay += bytes
+    entry.reading = bytes
+    entry.underWay += bytes
     underWay += bytes
     effects.append(.read(FeedRead(place: place, turn: entry.turn, from: entry.position, bytesMax: bytes)))
     return bytes
@@ -197,28 +196,29 @@ public struct FollowerFeed: Sendable {
 
   private mutating func tellNews(_ now: Instant, into effects: inout [FeedEffect]) {
     guard !untold.isEmpty else { return }
-    var later: [TopicPartition] = []
+    var laterCount = 0
     var next: Instant?
-    for place in untold {
-      guard let entry = entries[place], entry.awaitsTelling else { continue }
+    for index in untold.indices {
+      let place = untold[index]
+      guard var entry = entries[place], entry.awaitsTelling else { continue }
       let due = entry.sentAt + limits.newsPause
       // Pending batches will carry the news. Nothing else is sent until the follower holds what was sent before, which
       // bounds what a hanging follower accumulates.
-      guard entry.hasNews, entry.underWay == 0 else {
-        entries[place]?.awaitsTelling = false
-        continue
+      if entry.hasNews, entry.underWay == 0 {
+        guard due <= now else {
+          untold[laterCount] = place
+          laterCount += 1
+          next = min(next ?? due, due)
+          continue
+        }
+        entry.told = entry.news
+        entry.sentAt = now
+        effects.append(.tell(place, nextOffset: entry.position))
       }
-      guard due <= now else {
-        later.append(place)
-        next = min(next ?? due, due)
-        continue
-      }
-      entries[place]?.awaitsTelling = false
-      entries[place]?.told = entry.news
-      entries[place]?.sentAt = now
-      effects.append(.tell(place, nextOffset: entry.position))
+      entry.awaitsTelling = false
+      entries[place] = entry
     }
-    untold = later
+    untold.removeLast(untold.count - laterCount)
     if let next { effects.append(.wake(at: next)) }
   }
 }

@@ -23,6 +23,9 @@ final class Journal: Sendable {
   private struct Half {
     let path: String
     var file: FileReference?
+    /// The same file, opened for direct I/O.
+    var pastCache: FileReference?
+    var canPassCache = true
     /// `short` means that the disk has no space to spare for the whole file.
     var length = Length.growing
     /// Random, so that neither a client's records nor a flipped bit can name it.
@@ -44,6 +47,24 @@ final class Journal: Sendable {
     var isOver = false
   }
 
+  /// Work that must not hold up the writing thread.
+  private enum Job {
+    case writeBack(FileReference, of: PartitionFiles)
+    case writeBackAll(Journal)
+    case settle(Journal, half: Int, epoch: UInt64)
+    case lengthen(Journal, half: Int, path: String)
+
+    func perform() {
+      switch self {
+      case .writeBack(let file, let log):
+        do throws(LogFailure) { try SystemCalls.beginSync(file, name: log.path) } catch { log.journals.fail(error) }
+      case .writeBackAll(let journal): journal.syncDiskAhead()
+      case .settle(let journal, let half, let epoch): journal.settle(half, epoch)
+      case .lengthen(let journal, let half, let path): journal.lengthen(half, path)
+      }
+    }
+  }
+
   /// The size at which the other file takes over.
   private static let bytesMax = 8 << 20
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
@@ -60,8 +81,9 @@ final class Journal: Sendable {
   /// other syncs.
   private let descriptors: (settling: Int32, forgetting: Int32)
   private let state: Mutex<State>
-  private let jobs = WorkQueue<@Sendable () -> Void>()
+  private let jobs = WorkQueue<Job>()
   private let settling: NamedThread
+  private let isWritingBack = Atomic(false)
 
   /// Creates the folder's journal with this number.
   init(_ number: Int, in folder: String) throws(LogFailure) {
@@ -74,7 +96,11 @@ final class Journal: Sendable {
     let state = State(halves: (0..<2).map { Half(path: "\(folder)/\(JournalReplay.prefix)\(number)-\($0)") })
     self.state = Mutex(state)
     self.settling = NamedThread("journal-\(number)") { [jobs] in
-      while let all = jobs.takeAll() { for job in all { job() } }
+      var all: [Job] = []
+      while jobs.takeAll(into: &all) {
+        for job in all { job.perform() }
+        all.empty()
+      }
     }
   }
 
@@ -111,18 +137,41 @@ final class Journal: Sendable {
   ) throws(LogFailure) {
     let file = if let open = half.file { open } else { try open(half.path) }
     half.file = file
-    let places = pieces.map(\.place)
-    half.places.formUnion(places)
+    for index in pieces.indices { half.places.insert(pieces[index].place) }
     half.isSettled = false
     let bytes = memory.room(size)
     JournalGroup.lay(pieces, epoch: half.epoch, in: bytes)
-    try file.withDescriptor { [half] (descriptor) throws(LogFailure) in
-      try SystemCalls.write(descriptor, UnsafeRawBufferPointer(bytes), at: half.end, file: half.path)
-      try SystemCalls.syncData(descriptor, file: half.path)
+    let (path, end) = (half.path, half.end)
+    let isWritten = try writePastCache(UnsafeRawBufferPointer(bytes), to: &half)
+    try file.withDescriptor { (descriptor) throws(LogFailure) in
+      if !isWritten { try SystemCalls.write(descriptor, UnsafeRawBufferPointer(bytes), at: end, file: path) }
+      try SystemCalls.syncData(descriptor, file: path)
     }
     // The first group invalidates the file's previous contents.
-    if half.end == 0 { half.places = Set(places) }
+    if half.end == 0 { half.places = Set(pieces.lazy.map(\.place)) }
     half.end += size
+  }
+
+  /// Writes a group with direct I/O, which saves a copy and the page cache's bookkeeping. Returns false if that does not
+  /// work here.
+  private func writePastCache(_ bytes: UnsafeRawBufferPointer, to half: inout Half) throws(LogFailure) -> Bool {
+    let (path, end) = (half.path, half.end)
+    guard half.length == .whole, half.canPassCache else { return false }
+    do throws(LogFailure) {
+      let file =
+        if let open = half.pastCache { open } else {
+          FileReference(descriptor: try SystemCalls.open(path, flags: SystemCalls.pastCache)) { close($0) }
+        }
+      half.pastCache = file
+      try file.withDescriptor { (descriptor) throws(LogFailure) in
+        try SystemCalls.write(descriptor, bytes, at: end, file: path)
+      }
+      return true
+    } catch {
+      guard case .disk(_, _, EINVAL, _) = error else { throw error }
+      half.canPassCache = false
+      return false
+    }
   }
 
   private func open(_ path: String) throws(LogFailure) -> FileReference {
@@ -139,7 +188,7 @@ final class Journal: Sendable {
     let isFull = state.halves[last].end + size > Self.bytesMax
     guard isFull || (state.halves[last].length == .growing && state.halves[next].length == .whole) else { return true }
     guard state.halves[next].isSettled, state.halves[next].length != .beingWritten else { return !isFull }
-    jobs.append([{ [self, epoch = state.halves[last].epoch] in settle(last, epoch) }])
+    jobs.append(.settle(self, half: last, epoch: state.halves[last].epoch))
     state.current = next
     begin(&state.halves[next])
     return true
@@ -153,11 +202,18 @@ final class Journal: Sendable {
   /// Starts writing back a log's own file. If all were left to the sync in `settle`, that would keep the disk busy for
   /// so long that every other sync had to wait.
   func writeBack(_ file: FileReference, of log: PartitionFiles) {
-    jobs.append([
-      {
-        do throws(LogFailure) { try SystemCalls.beginSync(file, name: log.path) } catch { log.journals.fail(error) }
-      }
-    ])
+    jobs.append(.writeBack(file, of: log))
+  }
+
+  /// Starts writing back all files, unless that is under way. For many files, it takes the kernel as long as writing
+  /// them did, and it can use another processor while the caller writes more.
+  func writeBackAll() {
+    if !isWritingBack.exchange(true, ordering: .relaxed) { jobs.append(.writeBackAll(self)) }
+  }
+
+  private func syncDiskAhead() {
+    do throws(LogFailure) { try SystemCalls.syncDisk(descriptors.settling, folder: folder) } catch { fail(error) }
+    isWritingBack.store(false, ordering: .relaxed)
   }
 
   /// Syncs the logs' own files, so that this file is no longer needed.
@@ -176,7 +232,7 @@ final class Journal: Sendable {
     let next = 1 - state.current
     guard state.halves[next].length == .growing, state.halves[next].isSettled else { return }
     state.halves[next].length = .beingWritten
-    jobs.append([{ [self, path = state.halves[next].path] in lengthen(next, path) }])
+    jobs.append(.lengthen(self, half: next, path: state.halves[next].path))
   }
 
   private func lengthen(_ half: Int, _ path: String) {

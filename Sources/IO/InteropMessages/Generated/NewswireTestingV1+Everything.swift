@@ -359,7 +359,8 @@ extension NewswireTestingV1.Everything: WireMessage {
     }
   }
 
-  package var wirePayload: Bytes.Payload {
+  /// The same as `payload`.
+  public var wirePayload: Bytes.Payload {
     get { payload }
     set { payload = newValue }
   }

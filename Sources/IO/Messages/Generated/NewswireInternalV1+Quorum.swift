@@ -461,7 +461,8 @@ extension NewswireInternalV1.InstallSnapshotRequest: WireMessage {
     wire.pointee.done = self.done ? 1 : 0
   }
 
-  package var wirePayload: Bytes.Payload {
+  /// The same as `data`.
+  public var wirePayload: Bytes.Payload {
     get { data }
     set { data = newValue }
   }

@@ -316,7 +316,8 @@ extension NewswireInternalV1.ReplicateResponse: WireMessage {
     }
   }
 
-  package var wirePayload: Bytes.Payload {
+  /// The same as `batches`.
+  public var wirePayload: Bytes.Payload {
     get { batches }
     set { batches = newValue }
   }

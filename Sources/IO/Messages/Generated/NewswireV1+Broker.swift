@@ -1233,7 +1233,8 @@ extension NewswireV1.ProduceRequest: WireMessage {
     wire.pointee.unordered = self.unordered ? 1 : 0
   }
 
-  package var wirePayload: Bytes.Payload {
+  /// The same as `batches`.
+  public var wirePayload: Bytes.Payload {
     get { batches }
     set { batches = newValue }
   }
@@ -1449,7 +1450,8 @@ extension NewswireV1.ConsumeResponse: WireMessage {
     (wire.pointee.n_records, wire.pointee.records) = arena.messages(self.records)
   }
 
-  package var wirePayload: Bytes.Payload {
+  /// The same as `batches`.
+  public var wirePayload: Bytes.Payload {
     get { batches }
     set { batches = newValue }
   }
@@ -1550,7 +1552,8 @@ extension NewswireV1.FetchResponse: WireMessage {
     (wire.pointee.n_partitions, wire.pointee.partitions) = arena.messages(self.partitions)
   }
 
-  package var wirePayload: Bytes.Payload {
+  /// The same as `batches`.
+  public var wirePayload: Bytes.Payload {
     get { batches }
     set { batches = newValue }
   }

@@ -56,6 +56,8 @@ extension CValue {
 
   package static func assign(_ target: inout [UInt8], _ data: ProtobufCBinaryData) {
     guard data.len > 0, data.len <= target.capacity else { return target = bytes(data) }
+    // Ids repeat, and may be shared with whoever has kept the last one.
+    if data.len == 16, target.count == 16, memcmp(target, data.data, 16) == 0 { return }
     target.replaceSubrange(target.indices, with: UnsafeBufferPointer(start: data.data, count: data.len))
   }
 

@@ -17,9 +17,17 @@ public protocol Message: Hashable, Sendable {
   mutating func decode(_ bytes: ByteSlice) throws(MessageError)
   /// Encodes the message. The payload is not copied.
   func encoded() -> EncodedMessage
+  /// The contents of field 1000.
+  var wirePayload: Payload { get set }
 }
 
 extension Message {
+  /// Always empty, for messages without that field.
+  public var wirePayload: Payload {
+    get { .none }
+    set {}
+  }
+
   /// Decodes a message.
   public init(decoding bytes: [UInt8]) throws(MessageError) {
     try self.init(decoding: ByteSlice(bytes))

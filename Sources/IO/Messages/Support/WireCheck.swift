@@ -10,8 +10,10 @@ struct WireCheck {
   struct PayloadPlace {
     /// The payload's contents. If there are several payload fields, the last one counts.
     var bytes: UnsafeBufferPointer<UInt8>
-    /// All payload fields, including their tags and lengths, in ascending order.
-    var fields: [UnsafeBufferPointer<UInt8>]
+    /// That field, including its tag and length.
+    var field: UnsafeBufferPointer<UInt8>
+    /// The other payload fields, in ascending order.
+    var earlierFields: [UnsafeBufferPointer<UInt8>] = []
   }
 
   /// The payload's location; nil if there is none.
@@ -63,9 +65,10 @@ struct WireCheck {
   }
 
   private mutating func foundPayload(_ bytes: UnsafeBufferPointer<UInt8>, field: UnsafeBufferPointer<UInt8>) {
-    if payload == nil { payload = PayloadPlace(bytes: bytes, fields: []) }
+    guard let earlier = payload?.field else { return payload = PayloadPlace(bytes: bytes, field: field) }
+    payload?.earlierFields.append(earlier)
     payload?.bytes = bytes
-    payload?.fields.append(field)
+    payload?.field = field
   }
 
   private mutating func known(

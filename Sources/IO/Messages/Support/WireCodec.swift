@@ -28,8 +28,8 @@ package enum WireCodec {
   private static func withoutPayload(
     _ all: UnsafeBufferPointer<UInt8>, _ place: WireCheck.PayloadPlace, _ arena: Arena
   ) -> UnsafeBufferPointer<UInt8> {
-    guard let start = all.baseAddress, let first = place.fields.first?.baseAddress else { return all }
-    if place.fields.count == 1, first + place.fields[0].count == start + all.count {
+    guard let start = all.baseAddress, let first = place.field.baseAddress else { return all }
+    if place.earlierFields.isEmpty, first + place.field.count == start + all.count {
       return UnsafeBufferPointer(start: start, count: first - start)
     }
     let copy = arena.allocate(UInt8.self, all.count)
@@ -39,7 +39,7 @@ package enum WireCodec {
       (copy + count).update(from: position, count: end - position)
       count += end - position
     }
-    for case let field? in place.fields.map(\.range) {
+    for case let field? in (place.earlierFields + [place.field]).map(\.range) {
       append(upTo: field.lowerBound)
       position = field.upperBound
     }

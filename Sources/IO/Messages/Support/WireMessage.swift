@@ -1,4 +1,3 @@
-package import Bytes
 package import CMessages
 
 /// A message with a C struct for protobuf-c. Only generated types conform.
@@ -11,19 +10,12 @@ package protocol WireMessage: Message {
   mutating func assign(_ wire: UnsafePointer<Wire>)
   /// Initializes the struct with everything except the payload. Memory that it refers to is allocated in `arena`.
   func fill(_ wire: UnsafeMutablePointer<Wire>, in arena: Arena)
-  /// The contents of field 1000. Has no effect in messages without that field.
-  var wirePayload: Payload { get set }
 }
 
 extension WireMessage {
   package init(wire: UnsafePointer<Wire>) {
     self.init()
     assign(wire)
-  }
-
-  package var wirePayload: Payload {
-    get { .none }
-    set {}
   }
 }
 

@@ -54,6 +54,7 @@ public final class ClientStreamCall<Request: Message, Answer: Message> {
 final class ClientStreamAdapter<Handler: ClientStreamHandler>: ClientCallHandler {
   weak var call: ClientCall?
   private let handler: Handler
+  private let decoder = MessageDecoder()
 
   init(_ handler: Handler) { self.handler = handler }
 
@@ -61,7 +62,7 @@ final class ClientStreamAdapter<Handler: ClientStreamHandler>: ClientCallHandler
 
   func messageReceived(_ message: ReceivedMessage) {
     do {
-      handler.onMessage(try Handler.Answer(decoding: message.bytes))
+      try decoder.decode(message.bytes) { handler.onMessage($0) }
     } catch {
       call?.cancel(Status(.internal, "an answer cannot be read: \(error)"))
     }

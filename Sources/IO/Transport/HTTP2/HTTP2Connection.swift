@@ -82,8 +82,11 @@ final class HTTP2Connection {
     self.options = options
     self.owner = owner
     lastReceived = loop.now
-    connection = try TLSConnection(link: link, tls: tls, buffers: .current(loop), delegate: self)
-    session = HTTP2Session(role: role, limits: options.limits, delegate: self)
+    let buffers = LoopBuffers.current(loop)
+    connection = try TLSConnection(link: link, tls: tls, buffers: buffers, delegate: self)
+    session = HTTP2Session(
+      role: role, limits: options.limits, delegate: self, smallMessages: buffers.smallMessages,
+      staging: tls == nil ? nil : buffers.staging)
   }
 
   /// Receives the socket's events, for links that are not sockets.

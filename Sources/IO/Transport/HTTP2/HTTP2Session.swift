@@ -26,6 +26,7 @@ final class HTTP2Session {
   private static let lateSendingTime = Duration.seconds(1)
 
   let role: HTTP2Role
+  let smallMessages: SmallMessageMemory
   private(set) var limits: HTTP2Limits
   /// True if the peer is a node of the cluster.
   private var isPeerTrusted = false
@@ -55,9 +56,17 @@ final class HTTP2Session {
   // The output buffer being filled.
   private var target: UnsafeMutableRawBufferPointer = .init(start: nil, count: 0)
   private var filled = 0
+  /// The owner of that buffer, if it can borrow payloads.
+  private let staging: StagingBuffer?
 
-  init(role: HTTP2Role, limits: HTTP2Limits, delegate: any HTTP2SessionDelegate) {
+  /// Creates a session. If `staging` is given, `fill` must be called with its memory.
+  init(
+    role: HTTP2Role, limits: HTTP2Limits, delegate: any HTTP2SessionDelegate,
+    smallMessages: SmallMessageMemory = SmallMessageMemory(), staging: StagingBuffer? = nil
+  ) {
     self.role = role
+    self.smallMessages = smallMessages
+    self.staging = staging
     self.limits = limits
     self.delegate = delegate
     guardian = AbuseGuard(limits.abuse)
@@ -327,7 +336,10 @@ extension HTTP2Session {
       return NGHTTP2_ERR_WOULDBLOCK.rawValue
     }
     (base + filled).copyMemory(from: header, byteCount: 9)
-    guard stream.moveData(count, to: base + filled + 9) else { return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue }
+    guard stream.moveData(count, to: base + filled + 9, in: staging) else {
+      staging?.giveBack(from: filled)
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
+    }
     filled += 9 + count
     return 0
   }

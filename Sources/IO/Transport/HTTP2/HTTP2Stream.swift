@@ -29,7 +29,7 @@ final class HTTP2Stream {
   // Receiving.
   private(set) var incoming = HeaderBlock()
   private var hasFinalHeaders = false
-  private var assembler = MessageAssembler()
+  private var assembler: MessageAssembler
   private var isDiscarding = false
   private var discarded = 0
   private var waiting = WaitingMessages()
@@ -55,6 +55,7 @@ final class HTTP2Stream {
 
   init(session: HTTP2Session) {
     self.session = session
+    assembler = MessageAssembler(session.smallMessages)
   }
 
   /// True from the stream's first header to its end.
@@ -174,8 +175,8 @@ final class HTTP2Stream {
   }
 
   /// Moves the data announced by `nextData` to the output. Returns false if it could not be read.
-  func moveData(_ count: Int, to target: UnsafeMutableRawPointer) -> Bool {
-    guard outbound.count >= count, outbound.move(count, to: target) else { return false }
+  func moveData(_ count: Int, to target: UnsafeMutableRawPointer, in staging: StagingBuffer?) -> Bool {
+    guard outbound.count >= count, outbound.move(count, to: target, in: staging) else { return false }
     hasSentData = true
     if wasFull, isWritable {
       wasFull = false

@@ -6,13 +6,13 @@ struct MessageAssembler {
   private var prefixCount = 0
   private var length = 0
   private var filled = 0
-  /// The memory of the current message. That of a small message is kept for the next one.
+  /// The memory of the current message.
   private var storage: ByteStorage?
   /// Where the message starts in that memory.
   private var start = 0
+  private let small: SmallMessageMemory
 
-  /// The maximum size of memory that is reused, once nobody refers to its last message any more.
-  private static let keptBytesMax = 1 << 10
+  init(_ small: SmallMessageMemory = SmallMessageMemory()) { self.small = small }
 
   /// True between messages, where a stream may end.
   var isAtBoundary: Bool { prefixCount == 0 }
@@ -31,7 +31,7 @@ struct MessageAssembler {
   mutating func reset() {
     prefixCount = 0
     prefix = 0
-    if let storage, storage.capacity > Self.keptBytesMax { self.storage = nil }
+    storage = nil
   }
 
   /// Where to put the message's next bytes, at most `limit`; nil between messages. Anything written there must be
@@ -90,14 +90,9 @@ struct MessageAssembler {
     if length >= MessageMemory.pooledBytesMin, heedsBudget, !MemoryBudget.received.hasRoom(for: length) {
       return .overBudget(announced: length)
     }
-    if length > 0 { takeMemory() }
+    guard length > 0 else { return nil }
+    storage =
+      length < MessageMemory.pooledBytesMin ? small.storage(for: length) : MessageMemory.shared.storage(for: length)
     return nil
-  }
-
-  private mutating func takeMemory() {
-    guard length <= Self.keptBytesMax else { return storage = MessageMemory.shared.storage(for: length) }
-    if storage.map({ $0.capacity >= length }) ?? false, isKnownUniquelyReferenced(&storage) { return }
-    // Allocate slightly more than necessary, so that the next messages probably fit too.
-    storage = ByteStorage(capacity: max(128, 1 << (Int.bitWidth - (length - 1).leadingZeroBitCount)))
   }
 }

@@ -30,12 +30,12 @@ final class MemoryBudget: Sendable {
   func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
 }
 
-/// A pool of memory for received messages. Reuse avoids a page fault for every 4 KiB of fresh memory.
+/// A pool of memory for large received messages. Reuse avoids a page fault for every 4 KiB of fresh memory.
 final class MessageMemory: Sendable {
   /// The pool of this process.
   static let shared = MessageMemory()
 
-  /// The minimum size for pooling. Smaller messages are allocated normally and not counted.
+  /// The minimum size for pooling. Smaller messages are not counted, and left to `SmallMessageMemory`.
   static let pooledBytesMin = 4 << 10
   /// From this size on, there is a page to spare, so that a message can start anywhere within the first.
   static let placeableBytesMin = 64 << 10
@@ -58,7 +58,6 @@ final class MessageMemory: Sendable {
 
   /// Memory for `count` bytes, returned automatically when the last reference is released.
   func storage(for count: Int) -> ByteStorage {
-    guard count >= Self.pooledBytesMin else { return ByteStorage(capacity: count) }
     let size = Self.sizeClass(count)
     let base = take(size) + Self.headerBytes
     return ByteStorage(base: base, capacity: Self.capacity(size)) { base, capacity in
@@ -68,7 +67,6 @@ final class MessageMemory: Sendable {
 
   /// Charges another `bytes` of `storage` to the budget as they arrive.
   func charge(_ storage: ByteStorage, _ bytes: Int) {
-    guard storage.capacity >= Self.pooledBytesMin else { return }
     Self.charged(storage.base).pointee += bytes
     MemoryBudget.received.add(bytes)
   }
@@ -108,8 +106,23 @@ final class MessageMemory: Sendable {
   }
 
   /// The exponent of the smallest power of two that is at least `count`.
-  private static func sizeClass(_ count: Int) -> Int {
+  fileprivate static func sizeClass(_ count: Int) -> Int {
     Int.bitWidth - (count - 1).leadingZeroBitCount
+  }
+}
+
+/// Memory for the small messages that a loop receives. Belongs to that loop.
+final class SmallMessageMemory {
+  private static let sizeClassMin = 8
+  private var spares = Array(
+    repeating: Spares<ByteStorage>(countMax: 256),
+    count: MessageMemory.sizeClass(MessageMemory.pooledBytesMin) - sizeClassMin + 1)
+
+  /// Memory for `count` bytes, fewer than `MessageMemory.pooledBytesMin`.
+  func storage(for count: Int) -> ByteStorage {
+    let size = max(MessageMemory.sizeClass(count), Self.sizeClassMin)
+    let index = size - Self.sizeClassMin
+    return spares[index].take() ?? spares[index].keep(ByteStorage(capacity: 1 << size))
   }
 }
 

@@ -68,11 +68,13 @@ struct OutboundQueue {
   }
 
   /// Moves the next `wanted` bytes to `target`. There must be that many. Returns false if a file could not be read.
-  mutating func move(_ wanted: Int, to target: UnsafeMutableRawPointer) -> Bool {
+  ///
+  /// If `target` lies in `staging`, that borrows large payloads instead.
+  mutating func move(_ wanted: Int, to target: UnsafeMutableRawPointer, in staging: StagingBuffer?) -> Bool {
     var target = target
     var left = wanted
     while left > 0 {
-      let moved = Self.copy(items[first], from: sentOfFirst, atMost: left, to: target)
+      let moved = Self.copy(items[first], from: sentOfFirst, atMost: left, to: target, in: staging)
       guard moved > 0 else { return false }
       target += moved
       left -= moved
@@ -105,7 +107,8 @@ struct OutboundQueue {
 
   /// Copies a contiguous part of an item. Returns 0 if a file could not be read.
   private static func copy(
-    _ item: borrowing Item, from start: Int, atMost limit: Int, to target: UnsafeMutableRawPointer
+    _ item: borrowing Item, from start: Int, atMost limit: Int, to target: UnsafeMutableRawPointer,
+    in staging: StagingBuffer?
   ) -> Int {
     if start < item.prefixCount {
       let count = min(item.prefixCount - start, limit)
@@ -122,7 +125,8 @@ struct OutboundQueue {
     let count = min(item.payload.count - inPayload, limit)
     switch item.payload {
     case .bytes(let slice):
-      slice.withUnsafeBytes { target.copyMemory(from: $0.baseAddress! + inPayload, byteCount: count) }
+      let part = slice[inPayload..<inPayload + count]
+      if let staging { staging.put(part, at: target) } else { part.copy(to: target) }
       return count
     case .file(let range):
       return read(range, from: inPayload, count: count, to: target)

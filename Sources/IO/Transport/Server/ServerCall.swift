@@ -50,7 +50,7 @@ final class ServerCall {
   }
 
   var loop: EventLoop { connection.facts.loop }
-  var requests: RequestDecoder { connection.server.requests }
+  var requests: MessageDecoder { connection.server.requests }
   /// True once the call has been answered.
   var isOver: Bool { isAnswered }
   var isWritable: Bool { stream.isWritable }

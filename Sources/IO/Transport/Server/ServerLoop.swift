@@ -3,7 +3,7 @@ import Runtime
 
 /// The part of a server on one loop: its connections and, on the first loop, the listeners. Belongs to the loop.
 final class ServerLoop {
-  let requests = RequestDecoder()
+  let requests = MessageDecoder()
   private let loop: EventLoop
   private let number: Int
   private let shared: ServerShared

@@ -93,15 +93,17 @@ public final class StreamCall<Request: Message, Response: Message> {
 final class DecodingReceiver<Request: Message>: CallReceiver {
   private let call: ServerCall
   private let handler: any StreamHandler<Request>
+  private let decoder: MessageDecoder
 
   init(_ call: ServerCall, _ handler: any StreamHandler<Request>) {
     self.call = call
     self.handler = handler
+    decoder = call.requests
   }
 
   func messageReceived(_ message: ByteSlice) {
     do throws(MessageError) {
-      handler.onMessage(try Request(decoding: message))
+      try decoder.decode(message) { handler.onMessage($0) }
     } catch {
       let status = Status(malformed: error)
       call.abort(status, .failed(status))

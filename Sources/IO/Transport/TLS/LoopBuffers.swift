@@ -4,18 +4,16 @@ import Runtime
 /// The buffers shared by all connections of a loop, and the list of connections with pending output. Belongs to the
 /// loop's thread and is released when that ends.
 final class LoopBuffers {
-  /// The size of the buffer for outgoing plaintext, which is encrypted in one go.
-  static let stagingBytes = 512 << 10
   /// The size of the buffer for ciphertext: a whole staging buffer, plus room for handshake messages.
-  static let wireBytes = stagingBytes + (64 << 10)
+  static let wireBytes = StagingBuffer.byteCount + (64 << 10)
   private static let spareMax = 16
 
   /// The loop to which the buffers belong.
   let loop: EventLoop
   /// Decrypted bytes, valid only while they are being processed.
   let plaintext = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 4096)
-  /// Outgoing plaintext.
-  let staging = UnsafeMutableRawBufferPointer.allocate(byteCount: stagingBytes, alignment: 4096)
+  let smallMessages = SmallMessageMemory()
+  let staging = StagingBuffer()
   /// Bytes for the socket. Always flushed immediately after encryption, so that it is empty otherwise.
   private(set) var wire = UnsafeMutableRawPointer.allocate(byteCount: wireBytes, alignment: 4096)
   var wireCount = 0
@@ -30,7 +28,6 @@ final class LoopBuffers {
 
   deinit {
     plaintext.deallocate()
-    staging.deallocate()
     wire.deallocate()
     for spare in spares { spare.deallocate() }
   }

@@ -164,12 +164,20 @@ final class TLSConnection: TCPSocketDelegate {
       let (bytes, outcome) = read(from: tls, into: delegate.placeForPlaintext)
       if !bytes.isEmpty, !delegate.plaintextReceived(bytes) { return pumpAndEnd() }
       switch outcome {
-      case SSL_ERROR_NONE: continue
+      case SSL_ERROR_NONE: pauseBetweenMessages()
       case SSL_ERROR_WANT_READ: return setNeedsFlush()
       case SSL_ERROR_ZERO_RETURN: return close("the peer closed the connection")
       default: return fail(tls)
       }
     }
+  }
+
+  /// Lets the loop pass on what many small messages have caused, while more of them are waiting.
+  private func pauseBetweenMessages() {
+    // The loop's buffer for the socket must be empty when other connections use it.
+    guard bio.pointee.inputCount > 0, buffers.wireCount == 0, delegate?.placeForPlaintext == nil else { return }
+    setNeedsFlush()
+    buffers.loop.endTickIfLong()
   }
 
   /// Decrypts as many records as fit into `place`. Without one, decrypts a single record, which may tell where the next
@@ -221,18 +229,23 @@ final class TLSConnection: TCPSocketDelegate {
   }
 
   private func fillAndEncrypt(_ delegate: any TLSConnectionDelegate) -> Bool? {
-    let count = delegate.fillPlaintext(buffers.staging)
-    guard count > 0, let tls, let base = buffers.staging.baseAddress else { return nil }
-    var done = 0
-    while done < count {
-      let result = SSL_write(tls.ssl, base + done, Int32(count - done))
-      guard result > 0 else {
-        fail(tls)
-        return false
-      }
-      done += Int(result)
+    let count = delegate.fillPlaintext(buffers.staging.memory)
+    guard count > 0, let tls else { return nil }
+    guard buffers.staging.drain(count, { encrypt($0, by: tls) }) else {
+      fail(tls)
+      return false
     }
     return flushWire()
+  }
+
+  private func encrypt(_ bytes: UnsafeRawBufferPointer, by tls: TLSSession) -> Bool {
+    var done = 0
+    while done < bytes.count {
+      let result = SSL_write(tls.ssl, bytes.baseAddress! + done, Int32(bytes.count - done))
+      guard result > 0 else { return false }
+      done += Int(result)
+    }
+    return true
   }
 
   /// Passes the loop's buffer to the socket. Returns false if the socket is full or broken.

@@ -125,8 +125,7 @@ private struct RunningSum: Sendable {
     end = piece.baseOffset
     while batches.position < bytes.count {
       let position = batches.position
-      guard let batch = try? batches.next(), batch.header.baseOffset == end, (try? batch.validateChecksum()) != nil
-      else {
+      guard let batch = batches.nextIntact(at: end) else {
         throw .damaged(
           file: LogFile.records(piece.next.position.segment).name, position: piece.position + position,
           finding: "the checksum of the batch at offset \(end) is wrong")

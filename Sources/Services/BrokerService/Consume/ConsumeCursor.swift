@@ -47,6 +47,8 @@ final class ConsumeCursor {
   private var isStale = false
   /// True after a step that found nothing, until the source wakes the cursor.
   private var isWaiting = false
+  /// Made once, not for each step.
+  private lazy var stepCompletion: (ReadStep) -> Void = { [weak self] in self?.done($0) }
 
   init(
     _ part: ConsumePlan.Part, _ wishes: ReadWishes, _ calls: BrokerCalls, _ context: CallContext,
@@ -165,7 +167,7 @@ final class ConsumeCursor {
       return open()
     }
     guard let source else { return done(.waiting) }
-    source.next(bytesMax: bytesMax) { [weak self] step in self?.done(step) }
+    source.next(bytesMax: bytesMax, stepCompletion)
   }
 
   func close() {

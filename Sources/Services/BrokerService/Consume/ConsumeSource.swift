@@ -10,12 +10,17 @@ protocol ConsumeSource: AnyObject {
   func cancel()
 }
 
-/// A replica on this broker, possibly on another loop.
-final class LocalSource: ConsumeSource {
+/// A replica on this broker, possibly on another loop. It then carries each step there and back, and belongs to the loop
+/// that it was last handed to.
+final class LocalSource: ConsumeSource, @unchecked Sendable {
   private let reader: LoopBound<PartitionReader>
   private let loop: EventLoop
   /// Where to stop reading; nil to continue forever.
   let end: Offset?
+  // The step that is on its way.
+  private var bytesMax = 0
+  private var completion: ((ReadStep) -> Void)?
+  private var step: ReadStep?
 
   private init(_ reader: LoopBound<PartitionReader>, end: Offset?, loop: EventLoop) {
     self.reader = reader
@@ -30,6 +35,7 @@ final class LocalSource: ConsumeSource {
     completion: @escaping (Result<LocalSource, Refusal>) -> Void
   ) {
     let callbacks = LoopBound((wake, completion), on: loop)
+    let waking: @Sendable () -> Void = { callbacks.value.0() }
     lanes.owner(of: place).execute { lane in
       let done: (Result<PartitionReader, Refusal>) -> Void = { result in
         let result = result.map { (LoopBound($0, on: lane.loop), $0.end) }
@@ -38,7 +44,7 @@ final class LocalSource: ConsumeSource {
       do throws(Refusal) {
         PartitionReader.open(
           try lane.partition(place), at: start, leaderEpoch: leaderEpoch, previousEnd: previousEnd, wishes,
-          wake: { callbacks.execute { $0.0() } }, completion: done)
+          wake: { if loop.isCurrent { waking() } else { loop.execute(waking) } }, completion: done)
       } catch {
         done(.failure(error))
       }
@@ -47,10 +53,22 @@ final class LocalSource: ConsumeSource {
 
   func next(bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
     if reader.loop === loop { return reader.value.next(bytesMax: bytesMax, completion) }
-    let completion = LoopBound(completion, on: loop)
-    reader.execute { reader in
-      reader.next(bytesMax: bytesMax) { step in completion.execute { $0(step) } }
+    self.bytesMax = bytesMax
+    self.completion = completion
+    reader.loop.execute { self.readThere() }
+  }
+
+  private func readThere() {
+    reader.value.next(bytesMax: bytesMax) { step in
+      self.step = step
+      self.loop.execute { self.comeBack() }
     }
+  }
+
+  private func comeBack() {
+    guard let completion, let step = step.take() else { return }
+    self.completion = nil
+    completion(step)
   }
 
   func cancel() { reader.execute { $0.cancel() } }

@@ -70,7 +70,12 @@ final class PartitionReader {
   private var hasAnswered = false
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.
   private var isSuspicious = false
-  private var waiter: Int?
+  private var waiter: Waiters.Ticket?
+  /// Made once, not for each wait.
+  private lazy var waking: () -> Void = { [weak self] in
+    self?.waiter = nil
+    self?.wake()
+  }
   private var isCancelled = false
 
   private init(
@@ -138,8 +143,7 @@ final class PartitionReader {
       do throws(LogFailure) {
         read = try partition.log.read(
           from: position, bytesMax: bytesMax, below: bounds.limit, hint: hint,
-          checked: wishes.isChecked || isSuspicious,
-          verified: !wishes.isStructured)
+          check: wishes.isChecked || isSuspicious ? .lookUp : wishes.isStructured ? .none : .atOnce)
       } catch { throw partition.refusal(error) }
       switch read {
       case .nothing: wait(completion)
@@ -163,7 +167,7 @@ final class PartitionReader {
     isCancelled = true
     prepared = []
     partition.readAhead.note(self, prepared, at: partition.loop.now)
-    if let waiter = waiter.take() { partition.stopWaiting(waiter) }
+    waiter.take()?.cancel()
   }
 
   // MARK: Steps
@@ -173,10 +177,7 @@ final class PartitionReader {
 
   private func wait(_ completion: (ReadStep) -> Void) {
     guard hasAnswered else { return completion(.answer(news())) }
-    waiter = partition.whenChanged { [weak self] in
-      self?.waiter = nil
-      self?.wake()
-    }
+    waiter = partition.whenChanged(waking)
     completion(.waiting)
   }
 

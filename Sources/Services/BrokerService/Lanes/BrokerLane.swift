@@ -51,8 +51,9 @@ final class BrokerLane {
   var writtenBytes = 0
   var replayPace = ReplayPace()
   let readAhead = ReadAhead()
-  /// Memory for batches built on this lane, in use until they are on disk.
-  let batchMemory = ByteCutter()
+  let produceSpares = ProduceSpares()
+  /// `turn` at the last visits. If it is still the same, there has been no produce request.
+  private var visitedAtTurn = 0
   private var awaited = Slots<any AwaitedProduce>()
   /// The small writes of this tick.
   let sharedBatches = SharedBatches()
@@ -122,6 +123,9 @@ final class BrokerLane {
       resized.insert(partition.place)
     }
     takeCheckpoints()
+    disk.rest()
+    if turn == visitedAtTurn { produceSpares.removeAll() }
+    visitedAtTurn = turn
   }
 
   /// Notes how many bytes of a replica would have to be read after a crash; `before` is the number noted last.
@@ -375,7 +379,7 @@ final class BrokerLane {
     isStopping = true
     scrubber.stop()
     replication.close()
-    sharedBatches.close()
+    produceSpares.removeAll()
     let closing = replicas
     partitions = [:]
     var left = closing.count

@@ -47,13 +47,13 @@ final class LocalPartition {
   /// When this replica was last read from while it was a follower.
   private var readAsFollower: Instant?
   private static let readersPatience = Duration.seconds(30)
-  /// It is visited every turn for this many turns after an event.
+  /// It is visited every turn for this many turns after an event, unless it is the only replica.
   private static let restlessTurns = 3
   /// It rests after this many quiet turns. The number is high enough that a partition written to every other second,
   /// one of thousands, does not have to set up its buffers anew each time.
   private static let turnsToRest = 10
-  private var waiting: [Int: () -> Void] = [:]
-  private var nextWaiter = 0
+  /// Nil while no reader has waited since the last rest.
+  private var readers: Waiters?
   private var ear: LogEar?
 
   init(
@@ -316,7 +316,7 @@ final class LocalPartition {
   /// follower has everything, there is nothing to decide.
   private var turnsToVisit: Int? {
     let quiet = lane.visitTurn - eventTurn
-    if quiet < Self.restlessTurns || !early.isEmpty || log.wantsMending { return 1 }
+    if quiet < Self.restlessTurns && hasOtherReplicas || !early.isEmpty || log.wantsMending { return 1 }
     if !deletions.isEmpty || state.hasUnsettledStart { return 1 }
     switch state.role {
     case .leader(let leadership):
@@ -329,6 +329,10 @@ final class LocalPartition {
       return Int((readAsFollower + Self.readersPatience - loop.now) / BrokerLane.visitInterval) + 1
     case .leaderless, .failed: return nil
     }
+  }
+
+  private var hasOtherReplicas: Bool {
+    if case .leader(let leadership) = state.role { leadership.replicas.count > 1 } else { true }
   }
 
   /// The number of turns after which a lagging follower is certain to be noticed.
@@ -345,7 +349,7 @@ final class LocalPartition {
     appends.rest()
     if effects.isEmpty { effects = [] }
     roomForEffects = []
-    if waiting.isEmpty { waiting = [:] }
+    if readers?.isEmpty == true { readers = nil }
     if deletions.isEmpty { deletions = [:] }
     log.rest()
   }
@@ -401,7 +405,8 @@ final class LocalPartition {
   /// Takes batches from the leader, whose bytes have been checked, or just a new high watermark.
   func leaderDelivered(_ delivery: Delivery) {
     let write = BatchesToAppend(
-      batches: Handful(delivery.batches), headers: delivery.headers, acks: .none, leaderEpoch: delivery.leaderEpoch)
+      batches: delivery.batches, headers: delivery.headers, acks: .none,
+      leaderEpoch: delivery.leaderEpoch)
     let id = appends.insert(Append(write: write))
     handle(
       .batchesReceived(
@@ -539,20 +544,12 @@ final class LocalPartition {
 
   // MARK: Waiting
 
-  /// Calls `body` once, when more records are visible or the role has changed. Pass the result to `stopWaiting` to
-  /// cancel.
-  func whenChanged(_ body: @escaping () -> Void) -> Int {
-    nextWaiter += 1
-    waiting[nextWaiter] = body
-    return nextWaiter
+  /// Calls `body` once, when more records are visible or the role has changed.
+  func whenChanged(_ body: @escaping () -> Void) -> Waiters.Ticket {
+    let readers = readers ?? Waiters()
+    self.readers = readers
+    return readers.add(body)
   }
 
-  func stopWaiting(_ waiter: Int) { waiting[waiter] = nil }
-
-  private func wakeAll() {
-    guard !waiting.isEmpty else { return }
-    let woken = waiting.sorted { $0.key < $1.key }
-    waiting.removeAll(keepingCapacity: true)
-    for (_, body) in woken { body() }
-  }
+  private func wakeAll() { readers?.callAll() }
 }

@@ -1,23 +1,32 @@
+internal import Bytes
 internal import Model
 internal import Partition
 internal import Runtime
 
 /// Carries an append to a partition on another loop, and its outcome back. Belongs to the loop that it was last handed
-/// to.
+/// to, and is reused by the caller's.
 final class AppendElsewhere: AppendCaller, @unchecked Sendable {
+  private let home: EventLoop
   private var write: BatchesToAppend?
-  private let place: TopicPartition
-  private let owner: LoopBound<BrokerLane>
-  private let caller: LoopBound<any AppendCaller>
-  private let part: Int
+  private var place: TopicPartition
+  private var owner: LoopBound<BrokerLane>
+  /// Used at home only, like `window`.
+  private var caller: (any AppendCaller)?
+  private var part = 0
   /// Both are nil if the write has no order to keep.
-  private let window: ProduceOperation.Window?
-  private let convoy: Convoy?
+  private var window: ProduceOperation.Window?
+  private var convoy: Convoy?
   private var outcome: Result<ProduceAcknowledgement, Refusal>?
 
-  init(
-    _ write: BatchesToAppend, to place: TopicPartition, _ owner: LoopBound<BrokerLane>,
-    for caller: LoopBound<any AppendCaller>, part: Int, in window: ProduceOperation.Window?
+  fileprivate init(from home: EventLoop, to place: TopicPartition, _ owner: LoopBound<BrokerLane>) {
+    self.home = home
+    self.place = place
+    self.owner = owner
+  }
+
+  fileprivate func carry(
+    _ write: BatchesToAppend, to place: TopicPartition, _ owner: LoopBound<BrokerLane>, for caller: any AppendCaller,
+    part: Int, in window: ProduceOperation.Window?
   ) {
     self.write = write
     self.place = place
@@ -26,10 +35,10 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
     self.part = part
     self.window = window
     convoy = window?.joinConvoy(to: place)
+    home.handOver(to: owner.loop) { self.arrive() }
   }
 
-  /// Runs on the partition's loop.
-  func begin() {
+  private func arrive() {
     guard let write = write.take() else { return }
     if let refusal = convoy?.refusal { return appended(part, .failure(refusal)) }
     owner.value.append(write, to: place, for: self)
@@ -38,24 +47,25 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
   func appended(_: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
     if case .failure(let refusal) = outcome, refusal.reason.comesBeforeAppending { convoy?.turnBack(refusal) }
     self.outcome = outcome
-    owner.loop.handOver(to: caller.loop) { self.comeBack() }
+    owner.loop.handOver(to: home) { self.comeBack() }
   }
 
   private func comeBack() {
-    if let outcome = outcome.take() { caller.value.appended(part, outcome) }
-    window?.leaveConvoy(to: place)
+    if let outcome = outcome.take() { caller.take()?.appended(part, outcome) }
+    window.take()?.leaveConvoy(to: place)
   }
 }
 
 extension BrokerLanes {
-  /// Appends to the replica of `place`, whichever loop owns it. Call it on `loop`, where `caller` is told the outcome.
+  /// Appends to the replica of `place`, whichever loop owns it. Call it on `lane`, where `caller` is told the outcome.
   func append(
-    _ write: BatchesToAppend, to place: TopicPartition, from loop: EventLoop, for caller: any AppendCaller,
+    _ write: BatchesToAppend, to place: TopicPartition, from lane: BrokerLane, for caller: any AppendCaller,
     part: Int = 0, in window: ProduceOperation.Window? = nil
   ) {
     let owner = owner(of: place)
-    guard owner.loop !== loop else { return owner.value.append(write, to: place, for: caller, part: part) }
-    let append = AppendElsewhere(write, to: place, owner, for: LoopBound(caller, on: loop), part: part, in: window)
-    loop.handOver(to: owner.loop) { append.begin() }
+    guard owner.loop !== lane.loop else { return lane.append(write, to: place, for: caller, part: part) }
+    let spares = lane.produceSpares
+    let carrier = spares.carriers.take() ?? spares.carriers.keep(AppendElsewhere(from: lane.loop, to: place, owner))
+    carrier.carry(write, to: place, owner, for: caller, part: part, in: window)
   }
 }

@@ -16,8 +16,8 @@ struct BatchMaker {
   private var bytesLeft: Int
   private var writer = RecordBatchWriter()
   private var room: (storage: ByteStorage, offset: Int, count: Int)?
-  private(set) var batches = Handful<ByteSlice>()
-  private(set) var headers: [RecordBatchHeader] = []
+  private(set) var batches = Handful<ByteSlice>.none
+  private(set) var headers = Handful<RecordBatchHeader>.none
 
   /// `bytesMax` is the sum of `sizeMax` over all records.
   init(

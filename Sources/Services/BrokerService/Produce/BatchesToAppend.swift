@@ -3,26 +3,15 @@ internal import Model
 internal import Partition
 internal import RecordBatch
 
-/// Validated batches for one partition. A class, because it is passed around a lot.
-final class BatchesToAppend: Sendable {
+/// Validated batches for one partition.
+struct BatchesToAppend: Sendable {
   let batches: Handful<ByteSlice>
   /// The headers of `batches`.
-  let headers: [RecordBatchHeader]
+  let headers: Handful<RecordBatchHeader>
   let acks: Acks
   let leaderEpoch: LeaderEpoch?
   /// The writer epoch of a group shard's owner.
-  let writerEpoch: Int64?
-
-  init(
-    batches: Handful<ByteSlice>, headers: [RecordBatchHeader], acks: Acks, leaderEpoch: LeaderEpoch?,
-    writerEpoch: Int64? = nil
-  ) {
-    self.batches = batches
-    self.headers = headers
-    self.acks = acks
-    self.leaderEpoch = leaderEpoch
-    self.writerEpoch = writerEpoch
-  }
+  var writerEpoch: Int64?
 
   /// The producer stamp of the first batch; nil if the producer does not number its records.
   var numberedBy: ProducerStamp? {

@@ -10,7 +10,7 @@ extension BrokerCalls {
     if lane.sharedBatches.add(request, call, self, on: lane) { return }
     // Calls that have come earlier stay ahead.
     lane.sharedBatches.appendAll()
-    ProduceOperation.begin(request, for: .call(call), self, on: lane.loop)
+    ProduceOperation.begin(request, for: .call(call), self, on: lane)
   }
 
   /// Answers a `Produce`; `node` is the node that the answer comes from.

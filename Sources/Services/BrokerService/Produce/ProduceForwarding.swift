@@ -118,7 +118,7 @@ struct ProduceForwarding: Sendable {
 
   private func appendHere() async throws -> (NewswireV1.ProducedPartition, String) {
     let batches = BatchesToAppend(
-      batches: Handful(writes.flatMap(\.batches)), headers: writes.flatMap(\.headers), acks: acks,
+      batches: Handful(writes.flatMap(\.batches)), headers: Handful(writes.flatMap(\.headers)), acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) })
     let outcome: ProduceAcknowledgement = try await calls.lanes.on(place) { partition, completion in
       partition.append(batches, at: wallClock(), for: WaitingTask(completion))

@@ -9,7 +9,8 @@ internal import RecordBatch
 internal import Runtime
 internal import Transport
 
-/// One produce request: planned, handed over to the partitions' logs, answered once. Belongs to the caller's loop.
+/// One produce request: planned, handed over to the partitions' logs, answered once. Belongs to the caller's loop,
+/// and is reused when nothing refers to it any more.
 final class ProduceOperation {
   private typealias API = NewswireV1
   typealias Window = ForwardWindow<Part>
@@ -50,15 +51,16 @@ final class ProduceOperation {
   /// The maximum time a produce request may wait.
   static let timeoutMax = Duration.seconds(30)
 
-  private let calls: BrokerCalls
-  private let caller: Caller
-  private let loop: EventLoop
   private let lane: BrokerLane
-  private let arrived: Instant
+  private let loop: EventLoop
+  private var calls: BrokerCalls
+  /// Nil once the request is answered.
+  private var caller: Caller?
+  private var arrived = Instant(0)
   // The request's fields, without its records.
-  private let correlationID: Int64
-  private let leaderEpoch: Int32?
-  private let writerEpoch: Int64?
+  private var correlationID: Int64 = 0
+  private var leaderEpoch: Int32?
+  private var writerEpoch: Int64?
   private var acks = Acks.all
   private var topic: CalledTopic?
   private var parts: [NewswireV1.ProducedPartition] = []
@@ -66,12 +68,13 @@ final class ProduceOperation {
   private var unanswered = 0
   /// The parts that have been answered. Only kept if there are several.
   private var answeredParts: Set<Int> = []
-  private var answeredBy: String
+  /// The node that has answered, if it is another one.
+  private var answeredBy: String?
   private var isAnswered = false
   /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
-  private var isHandOverAwaited: Bool
+  private var isHandOverAwaited = false
   /// Keeps the order of the stream's writes.
-  private let window: Window?
+  private var window: Window?
   /// The places in that window of the parts on their way to other brokers.
   private var tickets: [Int: Window.Ticket]?
   /// The number of parts that wait for their turn in the window. The request does not expire meanwhile.
@@ -83,28 +86,35 @@ final class ProduceOperation {
 
   /// Begins `request`. The caller is always answered on its own loop; if the request is refused, possibly at once.
   static func begin(
-    _ request: NewswireV1.ProduceRequest, for caller: Caller, _ calls: BrokerCalls, on loop: EventLoop,
+    _ request: NewswireV1.ProduceRequest, for caller: Caller, _ calls: BrokerCalls, on lane: BrokerLane,
     window: Window? = nil
   ) {
-    ProduceOperation(request, caller, calls, loop, window).start(request)
+    let spares = lane.produceSpares
+    let operation = spares.operations.take() ?? spares.operations.keep(ProduceOperation(calls, lane))
+    operation.take(request, caller, calls, window)
+    operation.start(request)
   }
 
-  private init(
-    _ request: NewswireV1.ProduceRequest, _ caller: Caller, _ calls: BrokerCalls, _ loop: EventLoop,
-    _ window: Window?
-  ) {
+  private init(_ calls: BrokerCalls, _ lane: BrokerLane) {
+    self.calls = calls
+    self.lane = lane
+    loop = lane.loop
+  }
+
+  /// Sets everything that `start` and `finish` do not.
+  private func take(_ request: NewswireV1.ProduceRequest, _ caller: Caller, _ calls: BrokerCalls, _ window: Window?) {
     self.caller = caller
     self.calls = calls
-    self.loop = loop
     self.window = window
     correlationID = request.correlationID
     leaderEpoch = request.leaderEpoch
     writerEpoch = request.writerEpoch
+    isAnswered = false
     isHandOverAwaited = window != nil
-    if window != nil { tickets = [:] }
-    lane = calls.lanes.here(loop)
+    tickets = window == nil ? nil : [:]
     arrived = loop.now
-    answeredBy = calls.nodeName
+    answeredBy = nil
+    parts.removeAll(keepingCapacity: parts.count <= 1)
   }
 
   private func start(_ request: NewswireV1.ProduceRequest) {
@@ -124,23 +134,30 @@ final class ProduceOperation {
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic) throws(Refusal) {
     let (now, turn) = (wallClock(), lane.nextTurn())
     if !ProducePlan.isHeavy(request, topic.configuration) {
-      let allowance = request.batches.count > 0 ? UnpackAllowance.quick : nil
+      let allowance = request.batches.count > 0 ? lane.produceSpares.allowance.renewed() : nil
       do throws(Refusal) {
-        return hand(
-          over: try ProducePlan(
-            request, topic: topic, now: now, turn: turn, allowance: allowance, memory: lane.batchMemory))
+        try ProducePlan.add(
+          request, to: &writes, topic: topic, now: now, turn: turn, allowance: allowance,
+          memory: lane.produceSpares.batchMemory)
+        return beginWrites(topic)
       } catch {
+        writes = []
         // A few compressed bytes can hold many records. Plan those off the loop.
         guard allowance?.isUsedUp == true else { throw error }
       }
     }
     besideLoop(loop) {
-      Result { () throws(Refusal) in
-        try ProducePlan(request, topic: topic, now: now, turn: turn, memory: ByteCutter())
+      Result { () throws(Refusal) -> [PartitionWrite] in
+        var writes: [PartitionWrite] = []
+        try ProducePlan.add(request, to: &writes, topic: topic, now: now, turn: turn, memory: ByteCutter())
+        return writes
       }
     } completion: { plan in
+      guard !self.isAnswered else { return }
       switch plan {
-      case .success(let plan): self.hand(over: plan)
+      case .success(let writes):
+        self.writes = writes
+        self.beginWrites(topic)
       case .failure(let refusal): self.finish(.failure(refusal))
       }
     }
@@ -160,6 +177,7 @@ final class ProduceOperation {
     switch caller {
     case .call(let call): call.context
     case .stream(let stream, _), .unordered(let stream, _): stream.context
+    case nil: preconditionFailure("the request has been answered")
     }
   }
 
@@ -215,18 +233,18 @@ final class ProduceOperation {
 
   /// Checks the batches' producer ids. Some are reserved for the cluster, and a shard owner's batches must carry its
   /// own.
-  private func checkProducers(of plan: ProducePlan) -> Refusal? {
+  private func checkProducers() -> Refusal? {
     if let writerEpoch {
       let id = ProducerID(ofWriter: writerEpoch)
-      guard plan.writes.allSatisfy({ $0.headers.allSatisfy { $0.producer?.id == id } }) else {
+      guard writes.allSatisfy({ $0.headers.allSatisfy { $0.producer?.id == id } }) else {
         return Refusal(
           .invalidRequest, "the batches of writer \(writerEpoch) do not carry its number as producer id \(id)",
           field: "batches")
       }
       return nil
     }
-    for write in plan.writes {
-      for header in write.headers {
+    for index in writes.indices {
+      for header in writes[index].headers {
         guard let producer = header.producer, producer.id >= .reservedMin else { continue }
         guard context.callingNode == nil else { return nil }
         return Refusal(
@@ -239,14 +257,14 @@ final class ProduceOperation {
 
   // MARK: Handing over
 
-  private func hand(over plan: ProducePlan) {
-    guard !isAnswered, let topic else { return }
-    if let refusal = checkProducers(of: plan) { return finish(.failure(refusal)) }
-    writes = plan.writes
+  private func beginWrites(_ topic: CalledTopic) {
+    if let refusal = checkProducers() { return finish(.failure(refusal)) }
     unanswered = writes.count
-    parts = writes.map {
-      API.ProducedPartition(
-        partition: $0.partition.rawValue, recordCount: Int32($0.recordCount), recordIndexes: $0.recordIndexes)
+    for index in writes.indices {
+      parts.append(
+        API.ProducedPartition(
+          partition: writes[index].partition.rawValue, recordCount: Int32(writes[index].recordCount),
+          recordIndexes: writes[index].recordIndexes))
     }
     guard let window else { return handOver(topic) }
     let places = writes.lazy.filter { self.staysHere($0.partition, topic) }.map {
@@ -278,7 +296,7 @@ final class ProduceOperation {
     let write = BatchesToAppend(
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
-    calls.lanes.append(write, to: topic.place(writes[index].partition), from: loop, for: self, part: index, in: window)
+    calls.lanes.append(write, to: topic.place(writes[index].partition), from: lane, for: self, part: index, in: window)
   }
 
   func appended(_ index: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
@@ -387,26 +405,28 @@ final class ProduceOperation {
       .success(
         API.ProduceResponse(
           correlationID: correlationID, topic: topic.name, topicID: topic.id, partitions: parts)))
+    if parts.count > 1 { parts = [] }
   }
 
   private func finish(_ result: Result<NewswireV1.ProduceResponse, Refusal>) {
-    guard !isAnswered else { return }
+    guard let caller, !isAnswered else { return }
     isAnswered = true
     if let waitingNumber = waitingNumber.take() { lane.stopAwaiting(waitingNumber) }
-    writes = []
-    parts = []
+    writes.removeAll(keepingCapacity: writes.count <= 1)
     switch result {
     case .success: calls.metrics.produceTime.observe(loop.now - arrived)
     case .failure: calls.metrics.produceRefusals.add()
     }
     switch caller {
-    case .call(let call): calls.answer(call, result, by: answeredBy)
+    case .call(let call): calls.answer(call, result, by: answeredBy ?? calls.nodeName)
     case .stream(let stream, let number): stream.answer(number, response(result))
     case .unordered(let stream, let bytes): stream.answerUnordered(response(result), bytes: bytes)
     }
     // A request that has expired holds up no others.
     if let tickets = tickets.take() { for ticket in tickets.values { window?.leave(ticket) } }
     tellHandedOver()
+    (self.caller, window, topic) = (nil, nil, nil)
+    if !answeredParts.isEmpty { answeredParts = [] }
   }
 }
 

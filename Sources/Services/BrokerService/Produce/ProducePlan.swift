@@ -9,7 +9,7 @@ internal import RecordBatch
 struct PartitionWrite: Sendable {
   let partition: PartitionIndex
   let batches: Handful<ByteSlice>
-  let headers: [RecordBatchHeader]
+  let headers: Handful<RecordBatchHeader>
   let recordCount: Int
   /// The positions of these records in the request; empty if it is all of them.
   var recordIndexes: [Int32] = []
@@ -28,21 +28,18 @@ struct PartitionWrite: Sendable {
   var isAnonymous: Bool { headers.allSatisfy { $0.producer == nil } }
 }
 
-/// A produce request, validated and split by partition.
-struct ProducePlan: Sendable {
-  /// Sorted by partition.
-  let writes: [PartitionWrite]
-
+/// Validates produce requests and splits them by partition.
+enum ProducePlan {
   private static let recordsMax = 100_000
   private static let batchesMax = 10_000
   /// Compressed records of up to this many bytes are decompressed on the loop.
   private static let quickBytesMax = 16 << 10
 
-  /// Validates `request` and splits it into batches. `turn` chooses the partition for records without a key.
-  /// `allowance` bounds decompression. Batches built from plain records are allocated in `memory`.
-  init(
-    _ request: NewswireV1.ProduceRequest, topic: CalledTopic, now: Timestamp, turn: Int,
-    allowance: UnpackAllowance? = nil, memory: ByteCutter
+  /// Validates `request` and adds its parts to `writes`, sorted by partition. `turn` chooses the partition for records
+  /// without a key. `allowance` bounds decompression. Batches built from plain records are allocated in `memory`.
+  static func add(
+    _ request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], topic: CalledTopic, now: Timestamp,
+    turn: Int, allowance: UnpackAllowance? = nil, memory: ByteCutter
   ) throws(Refusal) {
     if let batches = request.batches.slice, !batches.isEmpty {
       guard request.records.isEmpty else {
@@ -55,9 +52,9 @@ struct ProducePlan: Sendable {
         throw Refusal(.invalidRequest, "batches need a partition", field: "partition")
       }
       let allowance = allowance ?? .request(ofBytes: batches.count)
-      writes = [try Self.write(batches, to: PartitionIndex(partition), topic.configuration, allowance)]
+      writes.append(try write(batches, to: PartitionIndex(partition), topic.configuration, allowance))
     } else {
-      writes = try Self.writes(of: request, topic, now, turn, memory)
+      try addRecords(of: request, to: &writes, topic, now, turn, memory)
     }
   }
 
@@ -98,8 +95,8 @@ struct ProducePlan: Sendable {
   private static func write(
     _ bytes: ByteSlice, to partition: PartitionIndex, _ configuration: TopicConfiguration, _ allowance: UnpackAllowance
   ) throws(Refusal) -> PartitionWrite {
-    var headers: [RecordBatchHeader] = []
-    var batches = Handful<ByteSlice>()
+    var headers = Handful<RecordBatchHeader>.none
+    var batches = Handful<ByteSlice>.none
     var position = 0
     while let range = try nextBatch(of: bytes, at: position) {
       let index = headers.count
@@ -201,9 +198,10 @@ struct ProducePlan: Sendable {
 
   // MARK: Records
 
-  private static func writes(
-    of request: NewswireV1.ProduceRequest, _ topic: CalledTopic, _ now: Timestamp, _ turn: Int, _ memory: ByteCutter
-  ) throws(Refusal) -> [PartitionWrite] {
+  private static func addRecords(
+    of request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], _ topic: CalledTopic, _ now: Timestamp,
+    _ turn: Int, _ memory: ByteCutter
+  ) throws(Refusal) {
     let records = request.records
     guard !records.isEmpty else {
       throw Refusal(.invalidRequest, "neither records nor batches are given", field: "records")
@@ -214,23 +212,18 @@ struct ProducePlan: Sendable {
     }
     let all = records.indices
     let producer = try request.producer.map { (state) throws(Refusal) in try stamp(state) }
-    if let partition = request.partition {
-      let configuration = topic.configuration
-      return [try write(records, all, isAll: true, to: PartitionIndex(partition), configuration, now, producer, memory)]
-    }
-    guard producer == nil else {
+    guard producer == nil || request.partition != nil else {
       throw Refusal(.invalidRequest, "a producer's sequence numbers belong to a partition: name it", field: "partition")
     }
+    let configuration = topic.configuration
     let keyless = topic.partition(inTurn: turn)
-    if let partition = topic.partition(ofAll: records, keyless: keyless) {
-      return [try write(records, all, isAll: true, to: partition, topic.configuration, now, nil, memory)]
+    if let only = request.partition.map({ PartitionIndex($0) }) ?? topic.partition(ofAll: records, keyless: keyless) {
+      return writes.append(try write(records, all, isAll: true, to: only, configuration, now, producer, memory))
     }
-    func partition(of index: Int) -> PartitionIndex { topic.partition(forKey: records[index].key, keyless: keyless) }
-    var writes: [PartitionWrite] = []
-    for (partition, indexes) in Dictionary(grouping: all, by: partition(of:)).sorted(by: { $0.key < $1.key }) {
-      writes.append(try write(records, indexes, isAll: false, to: partition, topic.configuration, now, nil, memory))
+    let groups = Dictionary(grouping: all) { topic.partition(forKey: records[$0].key, keyless: keyless) }
+    for (partition, indexes) in groups.sorted(by: { $0.key < $1.key }) {
+      writes.append(try write(records, indexes, isAll: false, to: partition, configuration, now, nil, memory))
     }
-    return writes
   }
 
   private static func write(

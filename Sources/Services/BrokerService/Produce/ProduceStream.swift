@@ -67,7 +67,7 @@ final class ProduceStream: StreamHandler {
     bytesUnderWay += bytes
     if request.unordered {
       unorderedCount += 1
-      ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane.loop)
+      ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane)
     } else {
       waiting.append(request)
       beginNext()
@@ -92,7 +92,7 @@ final class ProduceStream: StreamHandler {
       let number = firstNumber + slots.count
       slots.append(.underWay(request.recordBytes))
       beginning = .isUnderWay
-      ProduceOperation.begin(request, for: .stream(self, number), calls, on: call.loop, window: window)
+      ProduceOperation.begin(request, for: .stream(self, number), calls, on: lane, window: window)
       if beginning == .isUnderWay { beginning = .waits }
     }
   }

@@ -85,15 +85,15 @@ final class SharedBatch {
   /// Hands the batch to its partition.
   func append() {
     let count = writer.sizeInBytes
-    let (storage, offset) = lane.batchMemory.room(for: count)
+    let (storage, offset) = lane.produceSpares.batchMemory.room(for: count)
     let header = bytes.withUnsafeMutableBytes { memory in
       defer { (storage.base + offset).copyMemory(from: memory.baseAddress!, byteCount: count) }
       return writer.finish(memory)
     }
     let write = BatchesToAppend(
-      batches: .one(ByteSlice(storage, offset: offset, count: count)), headers: [header], acks: terms.acks,
+      batches: .one(ByteSlice(storage, offset: offset, count: count)), headers: .one(header), acks: terms.acks,
       leaderEpoch: nil)
-    terms.calls.lanes.append(write, to: place, from: lane.loop, for: self)
+    terms.calls.lanes.append(write, to: place, from: lane, for: self)
   }
 
   // MARK: Answering
@@ -136,7 +136,7 @@ final class SharedBatch {
       let request = NewswireV1.ProduceRequest(
         topicID: terms.topic.id, partition: place.partition.rawValue, acks: terms.acks.wire,
         correlationID: share.correlationID, records: Array(records[share.records]))
-      ProduceOperation.begin(request, for: .call(share.call), terms.calls, on: lane.loop)
+      ProduceOperation.begin(request, for: .call(share.call), terms.calls, on: lane)
     }
   }
 
@@ -163,7 +163,6 @@ extension SharedBatch: AppendCaller, AwaitedProduce {
     case .failure(let refusal): refuse(refusal)
     }
     finish()
-    lane.sharedBatches.giveBack(self)
   }
 }
 

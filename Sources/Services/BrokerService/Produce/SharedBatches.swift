@@ -15,9 +15,8 @@ internal import Transport
 ///
 /// A call takes part only if nothing speaks against its records, so that it cannot make the others fail. All other
 /// calls are left to `ProduceOperation`, which knows what to tell them.
-final class SharedBatches {
+final class SharedBatches: DeferredWork {
   private static let requestBytesMax = 4 << 10
-  private static let sparesMax = 64
   /// How far a timestamp may be ahead of the clock, in milliseconds; far less than a partition accepts.
   private static let timestampAheadMax: Int64 = 60_000
 
@@ -25,7 +24,6 @@ final class SharedBatches {
   private var gathered: [SharedBatch] = []
   /// The last of them for each partition.
   private var latest: [TopicPartition: SharedBatch] = [:]
-  private var spares: [SharedBatch] = []
   /// When the tick's first call arrived.
   private var now = Timestamp(0)
 
@@ -71,16 +69,16 @@ final class SharedBatches {
 
   private func batch(for bytes: Int, _ terms: SharedBatch.Terms, on lane: BrokerLane) -> SharedBatch {
     if let batch = latest[terms.place], batch.takes(bytes, on: terms) { return batch }
-    if gathered.isEmpty {
-      let me = LoopBound(self, on: lane.loop)
-      lane.loop.handOver(to: lane.loop) { me.value.appendAll() }
-    }
-    let batch = spares.popLast() ?? SharedBatch(terms, on: lane)
+    if gathered.isEmpty { lane.loop.finishLater(self) }
+    let spares = lane.produceSpares
+    let batch = spares.sharedBatches.take() ?? spares.sharedBatches.keep(SharedBatch(terms, on: lane))
     batch.begin(terms)
     gathered.append(batch)
     latest[terms.place] = batch
     return batch
   }
+
+  func finishDeferred() { appendAll() }
 
   /// Appends the batches gathered so far.
   func appendAll() {
@@ -88,14 +86,6 @@ final class SharedBatches {
     for batch in gathered { batch.append() }
     gathered.removeAll(keepingCapacity: true)
   }
-
-  /// Takes back a batch that has answered all its calls.
-  func giveBack(_ batch: SharedBatch) {
-    if spares.count < Self.sparesMax { spares.append(batch) }
-  }
-
-  /// Frees the spare batches, which refer to the lane.
-  func close() { spares = [] }
 }
 
 extension NewswireV1.ProduceRequest {

@@ -33,6 +33,12 @@ final class UnpackAllowance {
     self.batchBytesMax = batchBytesMax
   }
 
+  /// Makes the whole limit available for another request.
+  func renewed() -> UnpackAllowance {
+    (bytes, isUsedUp) = (0, false)
+    return self
+  }
+
   /// Decompresses the records of a batch. Pass it to `RecordBatchView` as the decompressor.
   func open(
     _ codec: CompressionCodec, _ packed: UnsafeRawBufferPointer, _ limit: Int

@@ -11,13 +11,18 @@ internal import SegmentedLog
 /// loop.
 final class FollowerFeeder {
   /// A partition that is being sent to the follower.
-  private struct Fed {
+  private final class Fed {
     let partition: LocalPartition
     let topicID: [UInt8]
     var hint: BatchPlace?
     /// False until batches have been verified since the follower's last request. It may have asked because it got a
     /// corrupt one.
     var isChecked = false
+
+    init(_ partition: LocalPartition) {
+      self.partition = partition
+      topicID = partition.place.topic.bytes
+    }
   }
 
   private static let retryAfter = Duration.seconds(1)
@@ -68,7 +73,7 @@ final class FollowerFeeder {
     var told = news(of: partition)
     told.highWatermark = highWatermark
     told.logStartOffset = logStart
-    fed[place] = Fed(partition: partition, topicID: place.topic.bytes)
+    fed[place] = Fed(partition)
     handle(.agreed(place, position: position.logEndOffset, creditBytes: credit, told: told))
   }
 
@@ -128,7 +133,7 @@ final class FollowerFeeder {
     effects.removeAll(keepingCapacity: true)
     guard !outgoing.isEmpty else { return }
     outlet.send(outgoing, from: lane.loop)
-    outgoing = []
+    outgoing.empty()
   }
 
   private func perform(_ effect: FeedEffect) {
@@ -159,7 +164,7 @@ final class FollowerFeeder {
       let log = fed.partition.log
       switch try log.read(
         from: read.from, bytesMax: read.bytesMax, below: log.writtenEndOffset, hint: fed.hint, deleted: true,
-        checked: !fed.isChecked)
+        check: fed.isChecked ? .none : .lookUp)
       {
       case .nothing: handle(.sent(read, bytes: 0, nextOffset: read.from))
       case .read(let found): send(found, read)
@@ -185,8 +190,8 @@ final class FollowerFeeder {
   private func send(_ found: LogRead, _ read: FeedRead) {
     // A request for another position may have come in the meantime.
     guard feed.awaits(read), let fed = fed[read.place] else { return }
-    self.fed[read.place]?.hint = found.next
-    self.fed[read.place]?.isChecked = true
+    fed.hint = found.next
+    fed.isChecked = true
     var message = delivery(of: fed, at: found.baseOffset)
     message.batches = found.batches
     outgoing.append(message)

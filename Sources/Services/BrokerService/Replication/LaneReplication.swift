@@ -14,7 +14,7 @@ struct ReplicationSettings: Sendable {
 }
 
 /// Connects the replicas of one lane with their leaders and followers on other brokers. Belongs to the lane's loop.
-final class LaneReplication {
+final class LaneReplication: DeferredWork {
   /// A request from a follower that learned of the new leader before the leader itself did.
   private struct EarlyQuestion {
     let place: TopicPartition
@@ -225,28 +225,27 @@ final class LaneReplication {
   private func turnIsComing() {
     guard !isTurnComing else { return }
     isTurnComing = true
-    let me = LoopBound(self, on: lane.loop)
-    lane.loop.handOver(to: lane.loop) { me.value.takeTurns() }
+    lane.loop.finishLater(self)
   }
 
-  private func takeTurns() {
+  /// Gives the feeders their turns.
+  func finishDeferred() {
     isTurnComing = false
     askEarlyQuestions()
-    let grown = self.grown
-    self.grown.removeAll(keepingCapacity: true)
     for (place, partition) in grown {
-      for feeder in followers[place] ?? [] where feeder.grown(partition) {
-        guard !feeder.isDue else { continue }
+      for feeder in followers[place] ?? [] where feeder.grown(partition) && !feeder.isDue {
         feeder.isDue = true
         due.append(feeder)
       }
     }
-    let due = self.due
-    self.due = []
-    for feeder in due {
-      feeder.isDue = false
-      feeder.takeTurn()
+    grown.removeAll(keepingCapacity: true)
+    // Those that become due meanwhile wait for the next turn.
+    let count = due.count
+    for index in 0..<count {
+      due[index].isDue = false
+      due[index].takeTurn()
     }
+    due.removeFirst(count)
   }
 
   private func askEarlyQuestions() {

@@ -12,7 +12,7 @@ internal import Transport
 /// loop.
 ///
 /// It is opened when the first replica asks, and reopened for as long as one of them follows.
-final class LeaderLink {
+final class LeaderLink: DeferredWork {
   private enum State {
     /// There is no known leader process or nothing to send.
     case closed
@@ -25,10 +25,16 @@ final class LeaderLink {
   }
 
   /// A replica that follows this leader.
-  private struct Follower {
+  private final class Follower {
     let partition: LocalPartition
+    let topicID: [UInt8]
     var intake = ReplicaIntake()
     var isSalvaging = false
+
+    init(_ partition: LocalPartition) {
+      self.partition = partition
+      topicID = partition.place.topic.bytes
+    }
   }
 
   private static let wordsMax = 5_000
@@ -65,7 +71,7 @@ final class LeaderLink {
   /// Sends the replica's position. Without a connection, nothing is sent: all replicas ask again once there is one.
   func ask(_ position: ReplicaPosition, for partition: LocalPartition) {
     let place = partition.place
-    var follower = followers[place] ?? Follower(partition: partition)
+    let follower = followers[place] ?? Follower(partition)
     follower.intake.asked(position)
     followers[place] = follower
     if own != position.replica {
@@ -78,7 +84,8 @@ final class LeaderLink {
   }
 
   func tell(_ epoch: LeaderEpoch, _ held: Offset, _ logStart: Offset, for place: TopicPartition) {
-    guard case .open = state, let credit = followers[place]?.intake.holds(held) else { return }
+    guard case .open = state, let follower = followers[place] else { return }
+    let credit = follower.intake.holds(held)
     if let index = tellings[place] {
       words[index].heldOffset = held.rawValue
       words[index].logStartOffset = logStart.rawValue
@@ -87,7 +94,7 @@ final class LeaderLink {
       tellings[place] = words.count
       say(
         NewswireInternalV1.ReplicaPosition(
-          topicID: place.topic.bytes, partition: place.partition.rawValue, leaderEpoch: epoch.rawValue,
+          topicID: follower.topicID, partition: place.partition.rawValue, leaderEpoch: epoch.rawValue,
           heldOffset: held.rawValue, logStartOffset: logStart.rawValue, creditBytes: Int64(credit)))
     }
   }
@@ -103,19 +110,20 @@ final class LeaderLink {
 
   private func say(_ word: NewswireInternalV1.ReplicaPosition) {
     words.append(word)
-    guard words.count == 1 else { return }
-    let me = LoopBound(self, on: lane.loop)
-    lane.loop.handOver(to: lane.loop) { me.value.speak() }
+    if words.count == 1 { lane.loop.finishLater(self) }
   }
 
-  private func speak() {
-    let words = self.words
-    self.words = []
-    tellings = [:]
+  /// Sends the messages.
+  func finishDeferred() {
+    defer {
+      words.empty()
+      tellings.removeAll(keepingCapacity: tellings.capacity <= 64)
+    }
     guard case .open(let stream, _) = state else { return }
-    for start in stride(from: 0, to: words.count, by: Self.wordsMax) {
-      stream.send(
-        NewswireInternalV1.ReplicateRequest(positions: Array(words[start..<min(start + Self.wordsMax, words.count)])))
+    let all = words
+    for start in stride(from: 0, to: all.count, by: Self.wordsMax) {
+      let part = all.count <= Self.wordsMax ? all : Array(all[start...].prefix(Self.wordsMax))
+      stream.send(NewswireInternalV1.ReplicateRequest(positions: part))
     }
   }
 
@@ -223,16 +231,17 @@ final class LeaderLink {
 
   func received(_ message: NewswireInternalV1.ReplicateResponse, on stream: LeaderStream) {
     guard case .open(let current, _) = state, current === stream, let own,
-      let place = TopicPartition(message.topicID, message.partition), let partition = followers[place]?.partition
+      let place = TopicPartition(message.topicID, message.partition), let follower = followers[place]
     else { return }
+    let partition = follower.partition
     do throws(MalformedDelivery) {
       if let (position, answer) = try message.answer(to: own) {
-        guard followers[place]?.intake.answered(position, answer) == true else { return }
+        guard follower.intake.answered(position, answer) else { return }
         return partition.leaderAnswered(position, answer)
       }
       let delivery = try Delivery(message).following(on: partition.log.logEndOffset)
       let bytes = message.batches.count
-      guard followers[place]?.intake.delivered(bytes, nextOffset: delivery.nextOffset) == true else { return }
+      guard follower.intake.delivered(bytes, nextOffset: delivery.nextOffset) else { return }
       lane.metrics.replicatedIn.add(bytes)
       partition.leaderDelivered(delivery)
       if let epoch = message.damagedBatchEpoch { salvage(message, LeaderEpoch(epoch), for: partition) }

@@ -1,3 +1,4 @@
+internal import Bytes
 internal import ClusterMetadata
 internal import Messages
 internal import Model
@@ -17,6 +18,8 @@ final class ReplicateStream: StreamHandler {
   /// The follower, once it has identified itself.
   private var outlet: FollowerOutlet?
   private var isOver = false
+  /// Empty between messages.
+  private var words: [FollowerWord] = []
 
   init(
     _ call: StreamCall<NewswireInternalV1.ReplicateRequest, NewswireInternalV1.ReplicateResponse>, _ lanes: BrokerLanes,
@@ -57,13 +60,13 @@ final class ReplicateStream: StreamHandler {
   }
 
   private func pass(_ positions: [NewswireInternalV1.ReplicaPosition], _ outlet: FollowerOutlet) throws(Refusal) {
-    var words: [FollowerWord] = []
-    words.reserveCapacity(positions.count)
+    defer { words.empty() }
     for position in positions { words.append(try FollowerWord(position, of: outlet.member)) }
     guard let first = words.first else { return }
     let owner = lanes.owner(of: first.place)
     // Usually all partitions of a follower's lane belong to the same lane here.
     guard words.contains(where: { lanes.owner(of: $0.place).loop !== owner.loop }) else {
+      if owner.loop.isCurrent { return owner.value.replication.followerSaid(words, outlet) }
       return owner.execute { [words] in $0.replication.followerSaid(words, outlet) }
     }
     for lane in lanes.all {

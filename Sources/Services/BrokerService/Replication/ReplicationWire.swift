@@ -149,8 +149,8 @@ struct Delivery {
   let leaderEpoch: LeaderEpoch
   let baseOffset: Offset
   let nextOffset: Offset
-  let batches: [ByteSlice]
-  let headers: [RecordBatchHeader]
+  private(set) var batches = Handful<ByteSlice>.none
+  private(set) var headers = Handful<RecordBatchHeader>.none
   let highWatermark: Offset
   let logStartOffset: Offset
 
@@ -163,21 +163,9 @@ struct Delivery {
     baseOffset = Offset(wire.baseOffset)
     highWatermark = Offset(wire.highWatermark)
     logStartOffset = Offset(wire.logStartOffset)
-    let bytes = wire.batches.slice ?? .empty
-    guard !bytes.isEmpty else {
-      batches = []
-      headers = []
-      nextOffset = baseOffset
-      return
-    }
-    let found: ([Range<Int>], [RecordBatchHeader])
-    do throws(RecordBatchError) {
-      found = try bytes.withUnsafeBytes { bytes throws(RecordBatchError) in try Self.check(bytes) }
-    } catch {
+    do throws(RecordBatchError) { (batches, headers) = try Self.split(wire.batches.slice ?? .empty) } catch {
       throw MalformedDelivery("\(error)")
     }
-    headers = found.1
-    batches = found.0.map { bytes[$0] }
     var end = baseOffset
     for header in headers {
       guard header.baseOffset == end, header.leaderEpoch != nil else {
@@ -194,8 +182,8 @@ struct Delivery {
     logStartOffset = delivery.logStartOffset
     nextOffset = delivery.nextOffset
     baseOffset = header.baseOffset
-    batches = [ByteSlice(gap)] + delivery.batches.dropFirst()
-    headers = [header] + delivery.headers.dropFirst()
+    batches = Handful([ByteSlice(gap)] + delivery.batches.dropFirst())
+    headers = Handful([header] + delivery.headers.dropFirst())
   }
 
   /// Adapts the delivery to a log that ends at `end`, possibly inside the first batch. In a leader's compacted log, one
@@ -209,18 +197,20 @@ struct Delivery {
     return Delivery(self, beginningWith: gap, header)
   }
 
-  private static func check(
-    _ bytes: UnsafeRawBufferPointer
-  ) throws(RecordBatchError) -> ([Range<Int>], [RecordBatchHeader]) {
-    var ranges: [Range<Int>] = []
-    var headers: [RecordBatchHeader] = []
-    var sequence = RecordBatchSequence(bytes)
-    while let batch = try sequence.next() {
-      guard ranges.count < batchesMax else { throw .tooManyBatches(batchesMax) }
-      try batch.validateChecksum()
-      ranges.append(sequence.position - batch.bytes.count..<sequence.position)
-      headers.append(batch.header)
+  /// The batches in `bytes` and their headers. Verifies their checksums.
+  private static func split(
+    _ bytes: ByteSlice
+  ) throws(RecordBatchError) -> (Handful<ByteSlice>, Handful<RecordBatchHeader>) {
+    var (batches, headers) = (Handful<ByteSlice>.none, Handful<RecordBatchHeader>.none)
+    try bytes.withUnsafeBytes { (raw) throws(RecordBatchError) in
+      var sequence = RecordBatchSequence(raw)
+      while let batch = try sequence.next() {
+        guard batches.count < batchesMax else { throw .tooManyBatches(batchesMax) }
+        try batch.validateChecksum()
+        batches.append(bytes[sequence.position - batch.bytes.count..<sequence.position])
+        headers.append(batch.header)
+      }
     }
-    return (ranges, headers)
+    return (batches, headers)
   }
 }

@@ -1,0 +1,19 @@
+internal import Bytes
+
+/// What a lane keeps from one produce request for the next, so that a steady load allocates nothing.
+final class ProduceSpares {
+  var operations = Spares<ProduceOperation>(countMax: 1024)
+  var carriers = Spares<AppendElsewhere>(countMax: 1024)
+  var sharedBatches = Spares<SharedBatch>(countMax: 256)
+  /// Memory for batches built on the lane, in use until they are on disk.
+  let batchMemory = ByteCutter(chunkBytes: 128 << 10)
+  let allowance = UnpackAllowance.quick
+
+  /// Frees everything. Some of it refers to the lane.
+  func removeAll() {
+    operations.removeAll()
+    carriers.removeAll()
+    sharedBatches.removeAll()
+    batchMemory.rest()
+  }
+}
