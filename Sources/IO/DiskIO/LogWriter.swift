@@ -257,8 +257,11 @@ final class LogWriter: @unchecked Sendable {
   /// True if a sync is pending.
   var wantsSync: Bool { wantedSync != nil }
 
-  /// The size of the collected writes, if a sync is pending.
-  var bytesToSync: Int { wantsSync ? run.map { $0.end.position - $0.start.position } ?? 0 : 0 }
+  /// The size of the collected writes, if a pending sync will have to write them back from the page cache.
+  var bytesToSync: Int {
+    guard wantsSync, passing == nil, let run else { return 0 }
+    return run.end.position - run.start.position
+  }
 
   /// Starts writing back what `finishSync` will wait for, so that the disk works on several files at once.
   func beginSync() {

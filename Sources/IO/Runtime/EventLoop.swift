@@ -213,9 +213,12 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   }
 
   /// Ends the tick early if it has lasted long, so that other threads can start on what it has produced so far. Call it
-  /// between two pieces of input, where jobs and hooks may run.
-  public func endTickIfLong() {
-    if !isTicking, monotonicNow() - now > Self.tickMax { tick() }
+  /// between two pieces of input, where jobs and hooks may run. Returns true if they have.
+  @discardableResult
+  public func endTickIfLong() -> Bool {
+    guard !isTicking, monotonicNow() - now > Self.tickMax else { return false }
+    tick()
+    return true
   }
 
   private func sendOutboxes() {

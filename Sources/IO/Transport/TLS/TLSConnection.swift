@@ -177,7 +177,8 @@ final class TLSConnection: TCPSocketDelegate {
     // The loop's buffer for the socket must be empty when other connections use it.
     guard bio.pointee.inputCount > 0, buffers.wireCount == 0, delegate?.placeForPlaintext == nil else { return }
     setNeedsFlush()
-    buffers.loop.endTickIfLong()
+    // What others have left in OpenSSL's error queue would be blamed on the next read.
+    if buffers.loop.endTickIfLong() { ERR_clear_error() }
   }
 
   /// Decrypts as many records as fit into `place`. Without one, decrypts a single record, which may tell where the next

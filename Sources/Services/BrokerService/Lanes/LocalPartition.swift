@@ -405,8 +405,7 @@ final class LocalPartition {
   /// Takes batches from the leader, whose bytes have been checked, or just a new high watermark.
   func leaderDelivered(_ delivery: Delivery) {
     let write = BatchesToAppend(
-      batches: delivery.batches, headers: delivery.headers, acks: .none,
-      leaderEpoch: delivery.leaderEpoch)
+      batches: delivery.batches, headers: delivery.headers, acks: .none, leaderEpoch: delivery.leaderEpoch)
     let id = appends.insert(Append(write: write))
     handle(
       .batchesReceived(

@@ -54,6 +54,9 @@ final class ForwardWindow<Write: QueuedWrite> {
   /// `send` gets the writes for one request when it is their turn, and calls `enter` unless it drops them.
   init(send: @escaping ([Write]) -> Void) { self.send = send }
 
+  /// True if no earlier write could be overtaken, so that `whenFree` would not wait.
+  var isClear: Bool { ways.isEmpty && queues.isEmpty && convoys.isEmpty }
+
   /// Calls `body` as soon as these writes to this broker cannot overtake earlier ones. The producer is nil for writes
   /// without sequence numbers. Only one caller can wait at a time: the stream's next request.
   func whenFree(for writes: [TopicPartition: ProducerStamp?], _ body: @escaping () -> Void) {

@@ -266,7 +266,7 @@ final class ProduceOperation {
           partition: writes[index].partition.rawValue, recordCount: Int32(writes[index].recordCount),
           recordIndexes: writes[index].recordIndexes))
     }
-    guard let window else { return handOver(topic) }
+    guard let window, !window.isClear else { return handOver(topic) }
     let places = writes.lazy.filter { self.staysHere($0.partition, topic) }.map {
       (topic.place($0.partition), $0.producer)
     }

@@ -5,8 +5,10 @@ final class ProduceSpares {
   var operations = Spares<ProduceOperation>(countMax: 1024)
   var carriers = Spares<AppendElsewhere>(countMax: 1024)
   var sharedBatches = Spares<SharedBatch>(countMax: 256)
-  /// Memory for batches built on the lane, in use until they are on disk.
-  let batchMemory = ByteCutter(chunkBytes: 128 << 10)
+  /// Memory for the batches of single requests. Its chunks are small, because one that waits for a leader holds its own.
+  let batchMemory = ByteCutter()
+  /// Memory for shared batches, in use until they are on disk.
+  let sharedBatchMemory = ByteCutter(chunkBytes: 128 << 10)
   let allowance = UnpackAllowance.quick
 
   /// Frees everything. Some of it refers to the lane.
@@ -15,5 +17,6 @@ final class ProduceSpares {
     carriers.removeAll()
     sharedBatches.removeAll()
     batchMemory.rest()
+    sharedBatchMemory.rest()
   }
 }

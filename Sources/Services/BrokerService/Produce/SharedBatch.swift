@@ -85,7 +85,7 @@ final class SharedBatch {
   /// Hands the batch to its partition.
   func append() {
     let count = writer.sizeInBytes
-    let (storage, offset) = lane.produceSpares.batchMemory.room(for: count)
+    let (storage, offset) = lane.produceSpares.sharedBatchMemory.room(for: count)
     let header = bytes.withUnsafeMutableBytes { memory in
       defer { (storage.base + offset).copyMemory(from: memory.baseAddress!, byteCount: count) }
       return writer.finish(memory)
