@@ -179,11 +179,13 @@ def sync_latencies(folder, per_second, count, files=3):
 class Cluster:
     """A `newswire dev` with its own folder."""
 
-    def __init__(self, binaries, data, brokers=1):
+    def __init__(self, binaries, data, brokers=1, loops=None):
         self.binaries = binaries
         self.data = data
         self.brokers = brokers
         self.environment = dict(os.environ)
+        if loops:
+            self.environment["NEWSWIRE_LOOPS"] = str(loops)
         self.port_base = free_port_base()
 
     def __enter__(self):
