@@ -45,7 +45,7 @@ class Counted(Cluster):
         done = subprocess.run([*map(str, command), "--output", "json"], env=environment, capture_output=True, timeout=120,
                               check=False)
         assert done.returncode == 0, done.stderr
-        assert json.loads(done.stdout)["results"][0]["records"] >= records
+        assert json.loads(done.stdout)["results"][0]["records"] == records
         return self.allocations() - before
 
     def each(self, kind, *words, records=FEW):

@@ -153,12 +153,18 @@ def loops(cluster, settings, figures):
 # ---- small records
 
 
+def round_trips(cluster, batch, total, *more):
+    """The limit for callers that wait: all their records cross the pipe together, and are answered after one sync."""
+    return cluster.bench("limit", "--only", "answered", "--batch-bytes", batch, "--bytes", total, *more)
+
+
 def calls(cluster, settings, figures):
     many = ("calls", "--records", 300_000, "--under-way", 256, "--seconds", 10)
     cpu = "broker_cpu_microseconds_per_record"
     result = cluster.bench(*many, "--call", "produce", "--acks", "all")
     name = "structured produce of 100 B, acks=all, 256 under way"
-    figures.add(name, result["records_per_second"], "calls/s", (">=", 60_000))
+    limit = round_trips(cluster, 256 * 100, "64MB")
+    figures.add(name, result["records_per_second"], "calls/s", (">=", 60_000), 256 * limit["records_per_second"])
     figures.add(f"{name}: broker CPU", result[cpu], "us/call", ("<=", 9))
     result = cluster.bench(*many, "--call", "produce", "--acks", "1")
     figures.add("structured produce of 100 B, acks=1", result["records_per_second"], "calls/s")
@@ -173,13 +179,14 @@ def one_at_a_time(cluster, settings, figures):
     as tasks on other threads."""
     words = ("produce", "--one-at-a-time", "--producers", 64, "--linger", "0ms", "--records", 300_000,
              "--warm-up", 5000, "--seconds", 8)
+    limit = round_trips(cluster, 64 * 1000, "200MB")
     for name, more in (("", ()), (" of one client", ("--clients", 1)),
                        (" with a client each", ("--clients", 64)),
                        (" of one client, in Swift's own threads", ("--clients", 1, "--callers-elsewhere"))):
         result = cluster.bench(*words, *more)
         name = f"1,000 B one at a time, 64 producers{name}"
-        figures.add(name, result["records_per_second"], "records/s", (">=", 40_000))
-        figures.add(f"{name}: p99", result["latency_ms"]["p99"], "ms", ("<", 10))
+        figures.add(name, result["records_per_second"], "records/s", (">=", 40_000), 64 * limit["records_per_second"])
+        figures.add(f"{name}: p99", result["latency_ms"]["p99"], "ms", ("<", 10), limit["latency_ms"]["p99"])
         figures.add(f"{name}: broker CPU", result["broker_cpu_microseconds_per_record"], "us/record")
         figures.add(f"{name}: client CPU", result["client_cpu_microseconds_per_record"], "us/record")
     words = ("produce", "--rate", 40_000, "--producers", 64, "--clients", 1, "--linger", "0ms", "--records", 240_000,
@@ -191,9 +198,12 @@ def one_at_a_time(cluster, settings, figures):
 
 
 def end_to_end(cluster, settings, figures):
-    result = cluster.bench("end-to-end", "--rate", 1000, "--records", 8000, "--warm-up", 2000)
+    limits, results = [], []
+    for _ in range(settings.rounds):
+        limits.append(round_trips(cluster, "1KiB", "4MiB", "--rate", 1000)["latency_ms"])
+        results.append(cluster.bench("end-to-end", "--rate", 1000, "--records", 5000, "--warm-up", 2000)["latency_ms"])
     for share, bound in (("p50", 0.8), ("p99", 3)):
-        figures.add(f"end to end, 1,000 records/s: {share}", result["latency_ms"][share], "ms", ("<", bound))
+        Rounds(limits, results).add(figures, f"end to end, 1,000 records/s: {share}", share, "ms", ("<", bound))
 
 
 def consumers(cluster, settings, figures):

@@ -73,7 +73,7 @@ def test_reading_and_the_whole_way_are_measured(newswire):
     result = report(newswire, "consume", "--records", 5000)["results"][0]
     assert result["records"] >= 5000 and "latency_ms" not in result
     result = report(newswire, "end-to-end", "--records", 500, "--rate", 1000)["results"][0]
-    assert result["latency_ms"]["count"] == 500
+    assert result["latency_ms"]["count"] == result["records"] == 500
 
 
 def test_a_rate_and_waiting_contradict_each_other(newswire):
@@ -95,6 +95,16 @@ def test_the_limit_is_measured_for_both_sizes_with_and_without_syncs(newswire, t
     assert list(tmp_path.iterdir()) == []
     found = report(newswire, "limit", "--bytes", "4MiB", "--data", tmp_path, "--only", "synced", "--batch-bytes", "1MiB")
     assert [result["measured"] for result in found["results"]] == ["limit, produced, synced, 1 MiB"]
+
+
+def test_the_limit_of_a_latency_is_a_synced_round_trip(newswire, tmp_path):
+    words = ("limit", "--only", "answered", "--bytes", "1MiB", "--batch-bytes", "4KiB", "--data", tmp_path)
+    result = report(newswire, *words)["results"][0]
+    assert result["records"] == result["latency_ms"]["count"] == 256
+    # No disk keeps this pace, so each round trip stands for many batches.
+    result = report(newswire, *words, "--rate", 1_000_000)["results"][0]
+    assert result["records"] == 256 < result["latency_ms"]["count"]
+    assert report(newswire, *words, "--rate", 500)["results"][0]["seconds"] >= 0.5
 
 
 def test_two_reports_are_compared(newswire, tmp_path):

@@ -49,5 +49,16 @@ public enum Handful<Element>: RandomAccessCollection, ExpressibleByArrayLiteral 
 }
 
 extension Handful: Sendable where Element: Sendable {}
-extension Handful: Equatable where Element: Equatable {}
-extension Handful: Hashable where Element: Hashable {}
+
+extension Handful: Equatable where Element: Equatable {
+  /// True if both have the same elements in the same order.
+  @inlinable public static func == (lhs: Self, rhs: Self) -> Bool { lhs.elementsEqual(rhs) }
+}
+
+extension Handful: Hashable where Element: Hashable {
+  /// Feeds the elements to the hasher.
+  @inlinable public func hash(into hasher: inout Hasher) {
+    hasher.combine(count)
+    for element in self { hasher.combine(element) }
+  }
+}

@@ -87,10 +87,11 @@ public struct TopicPartition: Hashable, Comparable, Sendable, CustomStringConver
   /// `<uuid>-<partition>`, which is also the name of the replica's folder.
   public var description: String { "\(topic)-\(partition)" }
 
-  /// Hashes a single word, which is enough because topic ids are random. Every request looks up its partition.
-  public func hash(into hasher: inout Hasher) {
-    hasher.combine((topic.high ^ topic.low) &+ UInt64(truncatingIfNeeded: partition.rawValue))
-  }
+  /// A hash that is the same in every process. A single word is enough, because topic ids are random.
+  public var stableHash: UInt64 { (topic.high ^ topic.low) &+ UInt64(UInt32(bitPattern: partition.rawValue)) }
+
+  /// Hashes `stableHash` alone, as every request looks up its partition.
+  public func hash(into hasher: inout Hasher) { hasher.combine(stableHash) }
 
   /// Orders by topic, then by partition.
   public static func < (lhs: TopicPartition, rhs: TopicPartition) -> Bool {

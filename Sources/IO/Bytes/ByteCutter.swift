@@ -21,7 +21,7 @@ public final class ByteCutter {
     }
     used = count
     chunk = nil
-    let next = chunks.take() ?? chunks.keep(ByteStorage(capacity: chunkBytes))
+    let next = chunks.take(or: ByteStorage(capacity: chunkBytes))
     chunk = next
     return (next, 0)
   }

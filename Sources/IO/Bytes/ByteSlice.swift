@@ -78,9 +78,7 @@ public struct ByteSlice: Sendable {
     let storage = ByteStorage(capacity: parts.reduce(0) { $0 + $1.count })
     var count = 0
     for part in parts {
-      part.withUnsafeBytes {
-        UnsafeMutableRawBufferPointer(start: storage.base + count, count: $0.count).copyMemory(from: $0)
-      }
+      part.copy(to: storage.base + count)
       count += part.count
     }
     self.init(storage, count: count)

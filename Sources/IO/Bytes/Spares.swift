@@ -28,6 +28,9 @@ public struct Spares<Object: AnyObject> {
     return nil
   }
 
+  /// A free object, or else a new one.
+  @inlinable public mutating func take(or make: @autoclosure () -> Object) -> Object { take() ?? keep(make()) }
+
   /// Adds an object that is about to be used, and returns it. In a full ring, it displaces the oldest.
   @inlinable public mutating func keep(_ object: Object) -> Object {
     if isFull {

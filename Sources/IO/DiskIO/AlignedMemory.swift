@@ -1,4 +1,5 @@
 internal import Glibc
+internal import SegmentedLog
 
 /// A buffer of whole blocks for direct I/O. Belongs to one thread.
 ///
@@ -56,4 +57,9 @@ final class AlignedMemory {
     }
     return blocks
   }
+}
+
+extension LogFailure {
+  /// True if direct I/O has failed because the file system has none, or needs other blocks.
+  var refusesDirectIO: Bool { if case .disk(_, _, EINVAL, _) = self { true } else { false } }
 }

@@ -31,7 +31,7 @@ struct DiskReading: LogStorage {
           try SystemCalls.readOnce(descriptor, at: blocks.lowerBound, into: room, file: files.path(file))
         }
       } catch {
-        guard case .disk(_, _, EINVAL, _) = error else { throw error }
+        guard error.refusesDirectIO else { throw error }
         files.staysInCache()
         return try files.read(file, at: position, into: buffer)
       }

@@ -54,9 +54,9 @@ struct LogTail {
     let count = head.count + body.count
     guard isWanted, count <= Self.batchBytesMax, hasRoom(for: count, at: place, layout) else { return }
     var chunk = chunks[chunks.count - 1]
-    let target = UnsafeMutableRawBufferPointer(start: chunk.storage.base + chunk.count, count: count)
-    target.copyMemory(from: head)
-    body.withUnsafeBytes { UnsafeMutableRawBufferPointer(rebasing: target[head.count...]).copyMemory(from: $0) }
+    let target = chunk.storage.base + chunk.count
+    UnsafeMutableRawBufferPointer(start: target, count: head.count).copyMemory(from: head)
+    body.copy(to: target + head.count)
     chunk.count += count
     chunks[chunks.count - 1] = chunk
   }

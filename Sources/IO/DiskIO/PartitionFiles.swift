@@ -152,7 +152,7 @@ struct PartitionFiles: LogStorage, Sendable {
     guard cache.passesCache else { return nil }
     if let open = cache.file(.init(log: log, file: file, isPastCache: true)) { return open }
     do { return try open(file, flags: SystemCalls.pastCache, isPastCache: true) } catch {
-      guard case .disk(_, _, EINVAL, _) = error else { throw error }
+      guard error.refusesDirectIO else { throw error }
       staysInCache()
       return nil
     }

@@ -83,8 +83,8 @@ final class WriteRun {
           try aligned.write(descriptor, upTo: count, at: position, file: name()) { _ in }
         }
       } catch {
-        guard case .disk(_, _, EINVAL, _) = error else { throw error }
-        // Direct I/O needs a different block size here or does not work at all. Write the rest normally.
+        guard error.refusesDirectIO else { throw error }
+        // The rest is written normally.
         files.staysInCache()
         return position
       }

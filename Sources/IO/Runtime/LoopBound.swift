@@ -21,6 +21,10 @@ public struct LoopBound<Value>: @unchecked Sendable {
     return bound
   }
 
+  /// The value if called on its loop, otherwise nil. Unlike `execute`, it needs no closure, and so no allocation.
+  @inlinable
+  public var here: Value? { loop.isCurrent ? bound : nil }
+
   /// Runs `body` on the loop: immediately if called on the loop itself, otherwise asynchronously.
   @inlinable
   public func execute(_ body: @escaping @Sendable (Value) -> Void) {

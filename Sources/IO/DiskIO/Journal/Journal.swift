@@ -168,7 +168,7 @@ final class Journal: Sendable {
       }
       return true
     } catch {
-      guard case .disk(_, _, EINVAL, _) = error else { throw error }
+      guard error.refusesDirectIO else { throw error }
       half.canPassCache = false
       return false
     }

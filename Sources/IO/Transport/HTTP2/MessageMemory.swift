@@ -122,7 +122,7 @@ final class SmallMessageMemory {
   func storage(for count: Int) -> ByteStorage {
     let size = max(MessageMemory.sizeClass(count), Self.sizeClassMin)
     let index = size - Self.sizeClassMin
-    return spares[index].take() ?? spares[index].keep(ByteStorage(capacity: 1 << size))
+    return spares[index].take(or: ByteStorage(capacity: 1 << size))
   }
 }
 

@@ -52,7 +52,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
   }
 
   func next(bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
-    if reader.loop === loop { return reader.value.next(bytesMax: bytesMax, completion) }
+    if let reader = reader.here { return reader.next(bytesMax: bytesMax, completion) }
     self.bytesMax = bytesMax
     self.completion = completion
     reader.loop.execute { self.readThere() }

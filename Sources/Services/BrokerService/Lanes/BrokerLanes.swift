@@ -42,8 +42,7 @@ final class BrokerLanes: Sendable {
 
   /// The lane that owns `place`; the same after a restart with the same number of loops.
   func owner(of place: TopicPartition) -> LoopBound<BrokerLane> {
-    let hash = (place.topic.high ^ place.topic.low) &+ UInt64(UInt32(bitPattern: place.partition.rawValue))
-    return all[Int(hash % UInt64(all.count))]
+    all[Int(place.stableHash % UInt64(all.count))]
   }
 
   /// Runs `body` with a replica on its own loop, and waits for its answer.

@@ -65,7 +65,7 @@ extension BrokerLanes {
     let owner = owner(of: place)
     guard owner.loop !== lane.loop else { return lane.append(write, to: place, for: caller, part: part) }
     let spares = lane.produceSpares
-    let carrier = spares.carriers.take() ?? spares.carriers.keep(AppendElsewhere(from: lane.loop, to: place, owner))
+    let carrier = spares.carriers.take(or: AppendElsewhere(from: lane.loop, to: place, owner))
     carrier.carry(write, to: place, owner, for: caller, part: part, in: window)
   }
 }

@@ -56,6 +56,7 @@ final class ProduceOperation {
   private var calls: BrokerCalls
   /// Nil once the request is answered.
   private var caller: Caller?
+  private var isAnswered: Bool { caller == nil }
   private var arrived = Instant(0)
   // The request's fields, without its records.
   private var correlationID: Int64 = 0
@@ -70,7 +71,6 @@ final class ProduceOperation {
   private var answeredParts: Set<Int> = []
   /// The node that has answered, if it is another one.
   private var answeredBy: String?
-  private var isAnswered = false
   /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
   private var isHandOverAwaited = false
   /// Keeps the order of the stream's writes.
@@ -90,7 +90,7 @@ final class ProduceOperation {
     window: Window? = nil
   ) {
     let spares = lane.produceSpares
-    let operation = spares.operations.take() ?? spares.operations.keep(ProduceOperation(calls, lane))
+    let operation = spares.operations.take(or: ProduceOperation(calls, lane))
     operation.take(request, caller, calls, window)
     operation.start(request)
   }
@@ -109,7 +109,6 @@ final class ProduceOperation {
     correlationID = request.correlationID
     leaderEpoch = request.leaderEpoch
     writerEpoch = request.writerEpoch
-    isAnswered = false
     isHandOverAwaited = window != nil
     tickets = window == nil ? nil : [:]
     arrived = loop.now
@@ -285,7 +284,7 @@ final class ProduceOperation {
         forward([Part(self, index, topic)])
       }
     }
-    tellHandedOver()
+    tellHandedOver(caller)
   }
 
   private func staysHere(_ partition: PartitionIndex, _ topic: CalledTopic) -> Bool {
@@ -381,7 +380,7 @@ final class ProduceOperation {
   // MARK: The answer
 
   /// Lets the stream begin its next request.
-  private func tellHandedOver() {
+  private func tellHandedOver(_ caller: Caller?) {
     guard isHandOverAwaited, case .stream(let stream, _) = caller else { return }
     isHandOverAwaited = false
     stream.wasHandedOver()
@@ -409,8 +408,7 @@ final class ProduceOperation {
   }
 
   private func finish(_ result: Result<NewswireV1.ProduceResponse, Refusal>) {
-    guard let caller, !isAnswered else { return }
-    isAnswered = true
+    guard let caller = caller.take() else { return }
     if let waitingNumber = waitingNumber.take() { lane.stopAwaiting(waitingNumber) }
     writes.removeAll(keepingCapacity: writes.count <= 1)
     switch result {
@@ -424,8 +422,8 @@ final class ProduceOperation {
     }
     // A request that has expired holds up no others.
     if let tickets = tickets.take() { for ticket in tickets.values { window?.leave(ticket) } }
-    tellHandedOver()
-    (self.caller, window, topic) = (nil, nil, nil)
+    tellHandedOver(caller)
+    (window, topic) = (nil, nil)
     if !answeredParts.isEmpty { answeredParts = [] }
   }
 }

@@ -216,8 +216,9 @@ enum ProducePlan {
       throw Refusal(.invalidRequest, "a producer's sequence numbers belong to a partition: name it", field: "partition")
     }
     let configuration = topic.configuration
-    let keyless = topic.partition(inTurn: turn)
-    if let only = request.partition.map({ PartitionIndex($0) }) ?? topic.partition(ofAll: records, keyless: keyless) {
+    let named = request.partition.map { PartitionIndex($0) }
+    let keyless = named ?? topic.partition(inTurn: turn)
+    if let only = named ?? topic.partition(ofAll: records, keyless: keyless) {
       return writes.append(try write(records, all, isAll: true, to: only, configuration, now, producer, memory))
     }
     let groups = Dictionary(grouping: all) { topic.partition(forKey: records[$0].key, keyless: keyless) }

@@ -71,7 +71,7 @@ final class SharedBatches: DeferredWork {
     if let batch = latest[terms.place], batch.takes(bytes, on: terms) { return batch }
     if gathered.isEmpty { lane.loop.finishLater(self) }
     let spares = lane.produceSpares
-    let batch = spares.sharedBatches.take() ?? spares.sharedBatches.keep(SharedBatch(terms, on: lane))
+    let batch = spares.sharedBatches.take(or: SharedBatch(terms, on: lane))
     batch.begin(terms)
     gathered.append(batch)
     latest[terms.place] = batch

@@ -66,7 +66,7 @@ final class ReplicateStream: StreamHandler {
     let owner = lanes.owner(of: first.place)
     // Usually all partitions of a follower's lane belong to the same lane here.
     guard words.contains(where: { lanes.owner(of: $0.place).loop !== owner.loop }) else {
-      if owner.loop.isCurrent { return owner.value.replication.followerSaid(words, outlet) }
+      if let lane = owner.here { return lane.replication.followerSaid(words, outlet) }
       return owner.execute { [words] in $0.replication.followerSaid(words, outlet) }
     }
     for lane in lanes.all {

@@ -21,10 +21,14 @@ enum LimitCommand {
     case synced
     case unsynced
     case consumed
+    case answered
   }
   private static let kinds = CommandOption<Kind>(
     "only", .choice, repeatable: true,
-    help: "synced: write and sync each batch; unsynced: write without syncing; consumed: read; default: all")
+    help: "synced: write and sync each batch; unsynced: write without syncing; consumed: read; answered: wait for "
+      + "each sync; default: the first three")
+  private static let rate = CommandOption(
+    "rate", .integer(1...1_000_000), help: "answered batches per second; default: as many as possible")
 
   static let command = Command(
     "limit", summary: "measure the limits of plain TLS and the disk, for comparison",
@@ -32,15 +36,19 @@ enum LimitCommand {
       Does the minimum that a broker must do, as fast as possible, over one TLS 1.3 connection on this machine, with
       Newswire's cipher and full TLS records of 16 KiB. Produced: a receiver reads 64 KiB at a time and appends each
       batch to a file with one write, followed by an fdatasync or not. Consumed: a sender reads each batch from the page
-      cache with one read and sends it with one write.
+      cache with one read and sends it with one write. Answered: the sender waits until each batch is synced, which is
+      the limit for latencies, and for callers that wait for their records.
 
       In the results, "broker" is that thread, "client" is the thread at the other end, and a record is a batch. Uses
       --cert and --key for the connection.
       """,
-    options: [size, folder, batchBytes, kinds, warmMemory] + BenchReport.options,
+    options: [size, folder, batchBytes, kinds, rate, warmMemory] + BenchReport.options,
     examples: [
       .init("measure everything", "newswire bench limit"),
       .init("write batches of 1 MiB, synced", "newswire bench limit --batch-bytes 1MiB --only synced"),
+      .init(
+        "latency at 1,000 batches per second",
+        "newswire bench limit --only answered --batch-bytes 1KiB --bytes 8MiB --rate 1000"),
     ]
   ) { arguments in
     let machine = Machine.current()
@@ -51,11 +59,18 @@ enum LimitCommand {
     let chosen = arguments.all(kinds)
     let batches = arguments.all(batchBytes)
     var results: [BenchResult] = []
-    for kind in chosen.isEmpty ? Kind.allCases : chosen {
+    for kind in chosen.isEmpty ? [.synced, .unsynced, .consumed] : chosen {
+      let work: TLSPipe.Work =
+        switch kind {
+        case .synced, .unsynced: .append(file, syncs: kind == .synced)
+        case .answered: .answer(file, rate: arguments[rate].map { Double($0) })
+        case .consumed: .read(file)
+        }
       for batch in batches.isEmpty ? [128 << 10, 1 << 20] : batches {
         try MemoryWarmer.warm(warm)
         let total = max(1, bytes / batch) * batch
-        results.append(try await measure(kind, certificate, key, batch: batch, total: total, file))
+        let pipe = TLSPipe(certificate: certificate, key: key, batchBytes: batch, totalBytes: total, work: work)
+        results.append(try await measure(kind, pipe))
       }
     }
     let settings: [JSON.Member] = [
@@ -68,22 +83,25 @@ enum LimitCommand {
     return 0
   }
 
-  private static func measure(
-    _ kind: Kind, _ certificate: String, _ key: String, batch: Int, total: Int, _ file: String
-  ) async throws -> BenchResult {
-    let work: TLSPipe.Work = kind == .consumed ? .read(file) : .append(file, syncs: kind == .synced)
-    let pipe = TLSPipe(certificate: certificate, key: key, batchBytes: batch, totalBytes: total, work: work)
+  private static func measure(_ kind: Kind, _ pipe: TLSPipe) async throws -> BenchResult {
+    let (batch, total) = (pipe.batchBytes, pipe.totalBytes)
     let used = try await pipe.run()
     let cost =
       kind == .consumed
       ? ProcessCosts.Cost(client: used.receiver, brokers: used.sender)
       : ProcessCosts.Cost(client: used.sender, brokers: used.receiver)
     let size = batch % (1 << 20) == 0 ? "\(batch >> 20) MiB" : "\(batch >> 10) KiB"
-    return BenchResult(
+    var result = BenchResult(
       name: "limit, \(kind == .consumed ? "consumed" : "produced, \(kind.rawValue)"), \(size)",
       records: Int64(total / batch), bytes: Int64(total), seconds: used.seconds, cost: cost,
       settings: [
         .init(name: "kind", value: .string(kind.rawValue)), .init(name: "batch_bytes", value: JSON(batch)),
       ])
+    if case .answer(_, let rate) = pipe.work {
+      result.latencyOf = "a batch, from when it was \(rate == nil ? "sent" : "due") until it is synced and answered"
+      result.timeline = pipe.recorder.timeline
+      result.correction = rate == nil ? .none : .dueTime
+    }
+    return result
   }
 }

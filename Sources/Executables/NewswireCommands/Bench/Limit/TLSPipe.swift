@@ -12,8 +12,17 @@ struct TLSPipe: Sendable {
     /// Appends received data to this file, as a broker does for a producer, optionally with a sync after each batch.
     /// The data sent comes from memory.
     case append(String, syncs: Bool)
+    /// Appends and syncs, and answers each batch before the next one is sent. With a `rate` in batches per second, one
+    /// round trip stands for all that are due by then, as in a group commit.
+    case answer(String, rate: Double?)
     /// Sends data read repeatedly from this file, as a broker does for a consumer. Received data is discarded.
     case read(String)
+
+    var file: String {
+      switch self {
+      case .append(let path, _), .answer(let path, _), .read(let path): path
+      }
+    }
   }
 
   /// Elapsed time, and the processor time of both threads, in seconds.
@@ -28,6 +37,8 @@ struct TLSPipe: Sendable {
   let batchBytes: Int
   let totalBytes: Int
   let work: Work
+  /// The latencies of answered batches.
+  let recorder = Recorder()
   /// The size of the file that is read: more than fits into the processor's caches.
   private static let sourceBytes = 256 << 20
 
@@ -36,7 +47,7 @@ struct TLSPipe: Sendable {
     let source = try source()
     defer {
       close(listener)
-      removeFile()
+      unlink(work.file)
     }
     let receiving = try EventLoop(name: "receiver")
     let sending = try EventLoop(name: "sender")
@@ -57,12 +68,12 @@ struct TLSPipe: Sendable {
     defer { close(socket) }
     let session = try TLSPipeSession(TLS_server_method(), socket, certificate: certificate, key: key)
     session.readAhead()
-    var output: Int32?
-    var syncs = false
-    if case .append(let path, let isSynced) = work {
-      output = try create(path)
-      syncs = isSynced
-    }
+    let (output, syncs, answers): (Int32?, Bool, Bool) =
+      switch work {
+      case .append(let path, let syncs): (try create(path), syncs, false)
+      case .answer(let path, _): (try create(path), true, true)
+      case .read: (nil, false, false)
+      }
     defer { if let output { close(output) } }
     try session.finish(SSL_accept(session.ssl), "accept")
     let began = threadTime()
@@ -73,9 +84,10 @@ struct TLSPipe: Sendable {
       guard let output else { continue }
       try StandardStreams.write(UnsafeRawBufferPointer(buffer), to: output)
       guard !syncs || fdatasync(output) == 0 else { throw CommandError.system("cannot sync the file") }
+      if answers { try session.sendAnswer() }
     }
     // Tells the sender that all data has been processed; the measurement ends with this.
-    try session.send(UnsafeRawBufferPointer(rebasing: buffer[0..<1]))
+    try session.sendAnswer()
     return threadTime() - began
   }
 
@@ -97,6 +109,16 @@ struct TLSPipe: Sendable {
     let batch = UnsafeMutableRawBufferPointer.allocate(byteCount: batchBytes, alignment: 4096)
     defer { batch.deallocate() }
     batch.copyBytes(from: Values(count: batchBytes)[0])
+    if case .answer(_, let rate) = work {
+      try exchange(UnsafeRawBufferPointer(batch), over: session, rate: rate)
+    } else {
+      try stream(batch, from: source, over: session)
+    }
+    try session.awaitAnswer()
+    return threadTime() - began
+  }
+
+  private func stream(_ batch: UnsafeMutableRawBufferPointer, from source: Int32?, over session: TLSPipeSession) throws {
     for number in 0..<totalBytes / batchBytes {
       if let source {
         let place = number * batchBytes % (Self.sourceBytes / batchBytes * batchBytes)
@@ -106,8 +128,26 @@ struct TLSPipe: Sendable {
       }
       try session.send(UnsafeRawBufferPointer(batch))
     }
-    try session.receive(into: UnsafeMutableRawBufferPointer(rebasing: batch[0..<1]))
-    return threadTime() - began
+  }
+
+  private func exchange(_ batch: UnsafeRawBufferPointer, over session: TLSPipeSession, rate: Double?) throws {
+    Pace.sharpenThread()
+    recorder.begin()
+    let pace = rate.map { Pace(rate: $0) }
+    var next: Int64 = 0
+    for _ in 0..<totalBytes / batchBytes {
+      pace?.wait(for: next)
+      let sent = monotonicNow()
+      try session.send(batch)
+      try session.awaitAnswer()
+      let now = monotonicNow()
+      var latencies: [Int64] = []
+      repeat {
+        latencies.append((now - (pace?.due(next) ?? sent)).nanoseconds)
+        next += 1
+      } while pace.map({ $0.due(next) <= sent }) ?? false
+      recorder.at(now) { $0.addAcknowledged(1, Int64(batchBytes), latencies) }
+    }
   }
 
   // MARK: The system
@@ -140,12 +180,6 @@ struct TLSPipe: Sendable {
     let values = Values(count: 1 << 20)
     for number in 0..<Self.sourceBytes >> 20 { try StandardStreams.write(values[Int64(number)], to: descriptor) }
     return descriptor
-  }
-
-  private func removeFile() {
-    switch work {
-    case .append(let path, _), .read(let path): unlink(path)
-    }
   }
 
   private func create(_ path: String) throws -> Int32 {

@@ -68,6 +68,15 @@ final class TLSPipeSession {
     }
   }
 
+  /// Sends one byte.
+  func sendAnswer() throws { try withUnsafeBytes(of: UInt8(0), send) }
+
+  /// Waits for the other end's `sendAnswer`.
+  func awaitAnswer() throws {
+    var byte: UInt8 = 0
+    try withUnsafeMutableBytes(of: &byte, receive)
+  }
+
   func receive(into bytes: UnsafeMutableRawBufferPointer) throws {
     var rest = bytes
     while !rest.isEmpty {

@@ -1,6 +1,7 @@
 internal import Model
 internal import NewswireClient
 internal import Runtime
+internal import Synchronization
 
 /// Measures the latency of records from a producer to a consumer in the same process. Each record contains its due
 /// time.
@@ -23,20 +24,20 @@ struct EndToEnd: Sendable {
     // The starting positions are determined before the first record is written.
     let ends = try await client.admin.listOffsets(topic: topic.name, .latest)
     let starts = ends.mapValues { StartPosition.offset($0.offset ?? 0) }
-    let before = options.costs.read()
-    let began = monotonicNow()
-    async let received: Void = receive(total, starts)
-    try await send(total)
+    // The consumer runs on the client's thread, which saves a wake-up for each record.
+    async let received: Void = withTaskExecutorPreference(client.executor) { try await receive(total, starts) }
+    let (began, before) = try await send(total)
     try await received
-    let cost = options.costs.since(before)
     return BenchResult(
-      name: "end-to-end", records: total, bytes: total * Int64(options.recordBytes),
-      seconds: (monotonicNow() - began).seconds, cost: cost,
+      name: "end-to-end", records: options.records, bytes: options.records * Int64(options.recordBytes),
+      seconds: (monotonicNow() - began).seconds, cost: options.costs.since(before),
       latencyOf: "a record, from when it was due until it is read",
       timeline: recorder.timeline, correction: .dueTime)
   }
 
-  private func send(_ total: Int64) async throws {
+  /// Returns the time and the costs at the end of the warm-up.
+  private func send(_ total: Int64) async throws -> (Instant, ProcessCosts.Reading) {
+    let start = Mutex((monotonicNow(), options.costs.read()))
     let producer = client.producer(options.producing)
     let values = Values(count: options.recordBytes)
     let thread = try EventLoop(name: "pace")
@@ -50,12 +51,16 @@ struct EndToEnd: Sendable {
       return value
     }
     try await PacedThread(thread: thread, pace: pace, perStep: max(1, Int64(rate / 5))).run(total) { [topic] number in
-      if number == options.warmUp { recorder.begin() }
+      if number == options.warmUp {
+        recorder.begin()
+        start.withLock { $0 = (monotonicNow(), options.costs.read()) }
+      }
       return try stamped(number).withUnsafeBytes { try producer.tryEnqueue(topic: topic.name, value: $0) }
     } otherwise: { [topic] number in
       try await producer.enqueue(ProducerRecord(topic: topic.name, key: [UInt8]?.none, value: stamped(number)))
     }
     try await producer.close()
+    return start.withLock { $0 }
   }
 
   private func receive(_ total: Int64, _ starts: StartPositions) async throws {
