@@ -27,6 +27,17 @@ struct DeletionTests {
     #expect(bench.holds(3, 10, from: 4).deleted == [[7, 4]])
   }
 
+  @Test("only a hundred wait at a time")
+  func many() throws {
+    var bench = try leader()
+    for request in 1...100 { #expect(bench.delete(.init(request), before: 4) == [.moveLogStart(to: Offset(4))]) }
+    guard case .refuse(RequestID(101), let refusal)? = bench.delete(101, before: 5).first else {
+      Issue.record("not refused")
+      return
+    }
+    #expect(refusal.reason == .resourceExhausted)
+  }
+
   @Test("the leader's own disk is waited for, too")
   func ownDisk() throws {
     var bench = try leader()

@@ -14,6 +14,12 @@ func onLoop<R: Sendable>(_ loop: EventLoop, _ body: @escaping @Sendable () throw
   try await LoopBound((), on: loop).run { _ in try body() }
 }
 
+/// Keeps the thread busy.
+func dawdle(_ time: Duration) {
+  let end = monotonicNow() + time
+  while monotonicNow() < end {}
+}
+
 private actor Counter {
   private let loop: EventLoop
   private var count = 0
@@ -34,6 +40,20 @@ private final class Parting: Sendable {
 
 @Suite("Event loop")
 struct EventLoopTests {
+  @Test("a timer does not wait for all of many long jobs")
+  func longJobs() async throws {
+    let loop = try EventLoop(name: "long")
+    loop.start()
+    defer { loop.stop() }
+    let events = Journal<String>()
+    try await onLoop(loop) {
+      loop.schedule(after: .milliseconds(1)) { events.add("timer") }
+      for _ in 0..<10 { loop.execute { dawdle(.milliseconds(11)) } }
+      loop.execute { events.add("last job") }
+    }
+    #expect(try await onLoop(loop) { events.all } == ["timer", "last job"])
+  }
+
   @Test("whoever wakes a loop finds the time of now, not that of before it slept")
   func timeBehindSleep() async throws {
     let loop = try EventLoop(name: "time")

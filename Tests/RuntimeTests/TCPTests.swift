@@ -21,6 +21,20 @@ private final class Listening: TCPSocketDelegate, @unchecked Sendable {
   func closed(_ error: RuntimeError?) { continuation.finish() }
 }
 
+/// Takes long for each read, and notes its size. A timer that each read sets notes 0.
+private final class Dawdling: TCPSocketDelegate, Sendable {
+  let events = Journal<Int>()
+  private let loop: EventLoop
+  init(_ loop: EventLoop) { self.loop = loop }
+  func received(_ bytes: UnsafeMutableRawBufferPointer) {
+    events.add(bytes.count)
+    loop.schedule(after: .zero) { [events] in events.add(0) }
+    dawdle(.milliseconds(3))
+  }
+  func readEnded() {}
+  func closed(_ error: RuntimeError?) {}
+}
+
 private func connect(_ loop: EventLoop, host: String = "127.0.0.1", port: Int) async throws -> LoopBound<TCPSocket> {
   try await withCheckedThrowingContinuation { continuation in
     loop.execute {
@@ -117,6 +131,27 @@ struct TCPTests {
     var received = 0
     for await bytes in reader.heard { received += bytes.count }
     #expect(received == total)
+  }
+
+  @Test("a socket that always has more to read lets timers have their turn", .timeLimit(.minutes(1)))
+  func turns() async throws {
+    let group = try EventLoopGroup(count: 2, name: "turns")
+    defer { group.stop() }
+    let (loop, total) = (group.loops[0], 16 << 20)
+    let reader = Dawdling(loop)
+    let port = try await onLoop(loop) {
+      try loop.listen(on: SocketAddress(host: "127.0.0.1", port: 0)) { socket in
+        socket.delegate = reader
+        socket.startReading()
+      }.address.port
+    }
+    try await connect(group.loops[1], port: port).execute { socket in
+      let memory = UnsafeMutableRawPointer.allocate(byteCount: total, alignment: 16)
+      memory.initializeMemory(as: UInt8.self, repeating: 7, count: total)
+      socket.write(owned: memory, range: 0..<total) { _ in memory.deallocate() }
+    }
+    while reader.events.all.reduce(0, +) < total { try await Task.sleep(for: .milliseconds(10)) }
+    #expect(reader.events.all.split(separator: 0).allSatisfy { $0.count <= 2 })
   }
 
   @Test(

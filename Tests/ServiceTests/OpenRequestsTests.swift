@@ -56,4 +56,19 @@ struct WaitersTests {
     waiters.callAll()
     #expect(called == [1, 3, 4] && waiters.isEmpty)
   }
+
+  @Test("may be cancelled in any order, and more than once")
+  func cancelling() {
+    let waiters = Waiters()
+    var called: [Int] = []
+    let tickets = (0..<10).map { number in waiters.add { called.append(number) } }
+    for number in [9, 0, 0, 4, 5, 3, 1, 9, 8] { tickets[number].cancel() }
+    waiters.callAll()
+    #expect(called == [2, 6, 7])
+    let last = waiters.add {}
+    tickets[2].cancel()
+    #expect(!waiters.isEmpty)
+    last.cancel()
+    #expect(waiters.isEmpty)
+  }
 }

@@ -110,6 +110,17 @@ struct UsedAgainTests {
     #expect(made == 0)
   }
 
+  @Test("objects in use keep their place when the free ones are forgotten")
+  func resting() {
+    var spares = Spares<ByteStorage>(countMax: 2)
+    let used = spares.keep(ByteStorage(capacity: 1))
+    _ = spares.keep(ByteStorage(capacity: 2))
+    spares.removeFree()
+    #expect(spares.take() == nil && !spares.isFull)
+    _ = spares.keep(ByteStorage(capacity: 3))
+    withExtendedLifetime(used) { #expect(spares.isFull) }
+  }
+
   @Test("pieces lie apart until their memory is given up")
   func pieces() {
     let cutter = ByteCutter(chunkBytes: 64)

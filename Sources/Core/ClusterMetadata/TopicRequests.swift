@@ -10,7 +10,7 @@ public enum TopicReference: Hashable, Sendable, CustomStringConvertible {
   /// The name or ID, truncated for use in errors.
   public var description: String {
     switch self {
-    case .name(let name): "\"\(name.prefix(TopicName.lengthMax))\""
+    case .name(let name): "\"\(name.cut(toBytes: TopicName.lengthMax))\""
     case .id(let id): "\(id)"
     }
   }

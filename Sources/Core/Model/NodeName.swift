@@ -58,7 +58,7 @@ public struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible 
     let parts = text.dropFirst(Self.scheme.count).split(
       separator: "/", maxSplits: 3, omittingEmptySubsequences: false)
     guard text.hasPrefix(Self.scheme), parts.count == 3 else {
-      throw InvalidName(reason: "\"\(text.prefix(200))\" is not of the form newswire://CLUSTER/ROLE/ID")
+      throw InvalidName(reason: "\"\(text.cut(toBytes: 200))\" is not of the form newswire://CLUSTER/ROLE/ID")
     }
     guard let role = NodeRole(rawValue: String(parts[1])) else {
       throw InvalidName(reason: "\"\(parts[1].prefix(Self.lengthMax))\" is not a role in a cluster")

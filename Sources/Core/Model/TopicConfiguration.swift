@@ -136,7 +136,7 @@ public struct TopicConfiguration: Hashable, Sendable {
     for (name, value) in overrides.sorted(by: { $0.key < $1.key }) {
       guard let key = TopicConfigurationKey(rawValue: name) else {
         throw Refusal(
-          .invalidConfiguration, "there is no topic configuration \"\(name.prefix(100))\"", field: name)
+          .invalidConfiguration, "there is no topic configuration \"\(name.cut(toBytes: 100))\"", field: name)
       }
       try key.check(value)
       checked[key] = value
@@ -175,7 +175,8 @@ extension TopicConfigurationKey {
   public func check(_ value: String) throws(Refusal) {
     guard entry.kind.takes(value) else {
       throw Refusal(
-        .invalidConfiguration, "\(self) = \"\(value.prefix(100))\" is not allowed; it takes \(entry.kind.description)",
+        .invalidConfiguration,
+        "\(self) = \"\(value.cut(toBytes: 100))\" is not allowed; it takes \(entry.kind.description)",
         metadata: ["key": rawValue, "allowed": entry.kind.description], field: rawValue)
     }
   }

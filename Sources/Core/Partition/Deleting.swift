@@ -20,8 +20,11 @@ extension Partition {
     let before: Offset
     do { before = try deletion(before: offset) } catch { return effects.append(.refuse(request, error)) }
     guard var leadership = takeLeadership() else { return }
-    leadership.wait(WaitingDeletion(request: request, before: before, since: moment.instant))
+    let waits = leadership.wait(WaitingDeletion(request: request, before: before, since: moment.instant))
     role = .leader(leadership)
+    guard waits else {
+      return effects.append(.refuse(request, Refusal(.resourceExhausted, "too many deletions wait in \(name)")))
+    }
     if before > log.settledStartOffset { effects.append(.moveLogStart(to: before)) }
     answerDeletions(into: &effects)
   }

@@ -63,6 +63,7 @@ public struct Leadership: Sendable {
   /// When the log last grew.
   private var grewAt: Instant
 
+  private static let deletionsMax = 100
   /// After a pause of this length, followers are marked as caught up before the log grows.
   private static let growthPause = Duration.milliseconds(100)
   /// How long to wait for the answer to a proposal before repeating it.
@@ -96,7 +97,12 @@ public struct Leadership: Sendable {
 
   mutating func wait(_ request: Waiting) { waiting.append(request) }
 
-  mutating func wait(_ deletion: WaitingDeletion) { deletions.append(deletion) }
+  /// Returns false if too many are waiting.
+  mutating func wait(_ deletion: WaitingDeletion) -> Bool {
+    guard deletions.count < Self.deletionsMax else { return false }
+    deletions.append(deletion)
+    return true
+  }
 
   /// Releases the memory of the waiting list when it is empty.
   mutating func rest() { if waiting.isEmpty { waiting = [] } }

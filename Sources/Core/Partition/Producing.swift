@@ -104,8 +104,14 @@ extension Partition {
     let logAppendTime = configuration.timestampType == .logAppendTime ? moment.timestamp : nil
     let sync = sync(request.acks)
     var places = Places()
+    // The last batch of each producer, noted only when another one follows. Most requests have a single producer.
+    var earlier: [ProducerID?: RecordBatchHeader] = [:]
     for (index, batch) in request.batches.enumerated() {
-      let ahead = request.batches[..<index].last { $0.producer?.id == batch.producer?.id }
+      var ahead = index > 0 ? request.batches[index - 1] : nil
+      if let previous = ahead, previous.producer?.id != batch.producer?.id {
+        earlier[previous.producer?.id] = previous
+        ahead = earlier[batch.producer?.id]
+      }
       switch moment.history.producers.verdict(on: batch, ahead: ahead) {
       case .next:
         let base = log.logEndOffset

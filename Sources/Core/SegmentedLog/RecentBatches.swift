@@ -96,16 +96,3 @@ struct RecentBatches: Hashable, Sendable {
     return (Offset(entries[index + 1].offset), entries[index + 1].position)
   }
 }
-
-extension Array {
-  /// The first index at which `belongsBehind` is true. It must then be true for all later elements too.
-  func partitioningIndex(where belongsBehind: (Element) -> Bool) -> Int {
-    var low = 0
-    var high = count
-    while low < high {
-      let middle = low + (high - low) / 2
-      if belongsBehind(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low
-  }
-}

@@ -43,6 +43,12 @@ public struct Spares<Object: AnyObject> {
     return object
   }
 
+  /// Forgets the free objects. The others still count towards `isFull`.
+  @inlinable public mutating func removeFree() {
+    for index in ring.indices.reversed() where isKnownUniquelyReferenced(&ring[index]) { ring.remove(at: index) }
+    latest = 0
+  }
+
   /// Forgets all objects.
   @inlinable public mutating func removeAll() { (ring, latest) = ([], 0) }
 }

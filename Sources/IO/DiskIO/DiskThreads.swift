@@ -108,7 +108,7 @@ public final class DiskThreads: Sendable {
     let gathering = gathering.value
     guard !gathering.wasBusy else { return gathering.wasBusy = false }
     gathering.heads.rest()
-    gathering.sendable.removeAll()
+    gathering.sendable.removeFree()
     gathering.scratch = nil
     folders.withLock { for folder in $0.values { folder.gathering.value.rest() } }
   }

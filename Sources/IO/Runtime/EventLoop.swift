@@ -32,8 +32,8 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   /// Never leaves the loop's thread.
   private struct Deferred: @unchecked Sendable { let work: any DeferredWork }
 
-  /// The maximum number of jobs to run before handling sockets and timers again.
-  private static let burst = 1024
+  /// How many jobs run at most, and for how long, before sockets and timers are handled again.
+  private static let burst = (count: 1024, time: Duration.milliseconds(10))
   /// How long a tick may go on with a large input. Otherwise, a client, a loop and a disk thread would pass all requests
   /// in flight to each other at once, and only one of them would work at a time.
   private static let tickMax = Duration.microseconds(400)
@@ -297,7 +297,8 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     guard !jobs.isEmpty else { return }
     let executor = asUnownedSerialExecutor()
     var done = 0
-    while done < jobs.count, done < Self.burst {
+    let end = now + Self.burst.time
+    while done < jobs.count, done < Self.burst.count, done == 0 || monotonicNow() < end {
       // Remove the job from the list first, because releasing what it captured may enqueue another job.
       let job = jobs[done]
       jobs[done] = .done

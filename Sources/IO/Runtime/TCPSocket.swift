@@ -1,5 +1,6 @@
 internal import CShims
 internal import CUV
+internal import Model
 
 /// Receives a socket's events, on the socket's loop.
 public protocol TCPSocketDelegate: AnyObject {
@@ -41,6 +42,10 @@ public final class TCPSocket {
   private var writeDone: ((Bool) -> Void)?
   private var closing = false
   private var failure: RuntimeError?
+  /// Since when every read has filled the buffer.
+  private var busySince: Instant?
+  /// After this long, other sockets and timers get their turn. Left alone, libuv reads 32 full buffers in a row.
+  private static let turnMax = Duration.milliseconds(1)
 
   init(loop: EventLoop) {
     self.loop = loop
@@ -113,13 +118,20 @@ public final class TCPSocket {
     close()
   }
 
+  /// Where to read the next bytes. Empty at the end of a turn: libuv then reports ENOBUFS, and comes back after polling.
+  fileprivate func room() -> uv_buf_t {
+    let isOver = busySince.map { monotonicNow() - $0 > Self.turnMax } ?? false
+    return uvBuffer(loop.readBuffer.baseAddress!, isOver ? 0 : loop.readBuffer.count)
+  }
+
   fileprivate func read(_ count: Int, _ base: UnsafeMutablePointer<CChar>?) {
+    busySince = count == loop.readBuffer.count ? busySince ?? monotonicNow() : nil
     if count > 0 {
       delegate?.received(UnsafeMutableRawBufferPointer(start: base, count: count))
     } else if count == Int(UV_EOF.rawValue) {
       uv_read_stop(asStream(handle))
       delegate?.readEnded()
-    } else if count < 0 {
+    } else if count < 0, count != Int(UV_ENOBUFS.rawValue) {
       fail(Int32(count), "read from \(remoteAddress)")
     }
   }
@@ -161,10 +173,7 @@ private func socket(_ data: UnsafeMutableRawPointer?, _ body: (TCPSocket) -> Voi
 }
 
 private let allocate: uv_alloc_cb = { handle, _, buffer in
-  socket(handle!.pointee.data) { socket in
-    let memory = socket.loop.readBuffer
-    buffer!.pointee = uvBuffer(memory.baseAddress!, memory.count)
-  }
+  socket(handle!.pointee.data) { buffer!.pointee = $0.room() }
 }
 
 private let readCallback: uv_read_cb = { stream, count, buffer in

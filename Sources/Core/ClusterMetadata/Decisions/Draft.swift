@@ -8,6 +8,8 @@ struct Draft: Sendable {
   private(set) var image: MetadataImage
   private(set) var counts: ReplicaCounts
   private(set) var records: [MetadataRecord] = []
+  /// The partitions that the current request would have added so far, if it only validates.
+  var triedPartitionCount = 0
   let policy: MetadataPolicy
 
   init(image: MetadataImage, policy: MetadataPolicy) {

@@ -90,10 +90,11 @@ extension Draft {
         "topic \(name) cannot have \(count) partitions; 1 to \(policy.partitionsPerTopicMax) are allowed",
         metadata: ["partition_count_max": "\(policy.partitionsPerTopicMax)"], field: "partitions")
     }
-    guard added <= policy.partitionsMax - image.partitionCount else {
+    let present = image.partitionCount + triedPartitionCount
+    guard added <= policy.partitionsMax - present else {
       throw Refusal(
         .resourceExhausted,
-        "the cluster has \(image.partitionCount) partitions; with \(added) more it would pass \(policy.partitionsMax)",
+        "the cluster has \(present) partitions; with \(added) more it would pass \(policy.partitionsMax)",
         field: "partitions")
     }
   }

@@ -15,6 +15,7 @@ extension Draft {
   /// Creates topics. Each succeeds or fails separately.
   mutating func createTopics(_ request: CreateTopics) throws(Refusal) -> [Result<CreateTopics.Created, Refusal>] {
     try checkSize(request.requestID, request.topics.count)
+    defer { triedPartitionCount = 0 }
     let done = succeeded(.createTopics, request.requestID)
     let names = Dictionary(grouping: request.topics, by: \.name)
     var outcomes: [RememberedRequest.TopicOutcome] = []
@@ -22,7 +23,8 @@ extension Draft {
       do throws(Refusal) {
         guard names[topic.name]?.count == 1 else {
           throw Refusal(
-            .invalidRequest, "the request names the topic \"\(topic.name.prefix(249))\" twice", field: "name")
+            .invalidRequest, "the request names the topic \"\(topic.name.cut(toBytes: TopicName.lengthMax))\" twice",
+            field: "name")
         }
         if let known = done.first(where: { $0.name == topic.name }), let answer = created(known.id) {
           return .success(answer)
@@ -52,7 +54,7 @@ extension Draft {
       PlacementWish(
         topic: name, partitionCount: count, replicationFactor: wish.replicationFactor, assignments: wish.assignments,
         present: []))
-    if !validateOnly { emitTopic(wish.id, name, wish.overrides, partitions) }
+    if validateOnly { triedPartitionCount += count } else { emitTopic(wish.id, name, wish.overrides, partitions) }
     return CreateTopics.Created(
       id: wish.id, name: name, partitionCount: count, replicationFactor: partitions.first?.replicas.count ?? 0)
   }
@@ -113,6 +115,7 @@ extension Draft {
   /// Changes topics. Each succeeds or fails separately.
   mutating func alterTopics(_ request: AlterTopics) throws(Refusal) -> [Result<TopicID, Refusal>] {
     try checkSize(request.requestID, request.changes.count)
+    defer { triedPartitionCount = 0 }
     let done = succeeded(.alterTopics, request.requestID)
     let named = Dictionary(grouping: request.changes) { (try? resolve($0.topic))?.id }
     var outcomes: [RememberedRequest.TopicOutcome] = []
@@ -138,7 +141,10 @@ extension Draft {
     let overrides = try checkOverrides(change, of: topic)
     let added = try checkAdded(change, to: topic)
     let moved = try change.replicationFactor.map { factor throws(Refusal) in try targets(for: topic, factor: factor) }
-    guard !validateOnly else { return topic }
+    guard !validateOnly else {
+      triedPartitionCount += added.count
+      return topic
+    }
     for (place, state) in moved ?? [] { settle(place, state) }
     if overrides != topic.overrides {
       emit(.topicConfigurationChanged(topic.id, overrides: overrides))
@@ -174,7 +180,7 @@ extension Draft {
     for key in change.unset {
       guard TopicConfigurationKey(rawValue: key) != nil, change.set[key] == nil else {
         throw Refusal(
-          .invalidConfiguration, "\"\(key.prefix(100))\" is not a topic configuration, or is both set and unset",
+          .invalidConfiguration, "\"\(key.cut(toBytes: 100))\" is not a topic configuration, or is both set and unset",
           field: key)
       }
       overrides[key] = nil
@@ -190,7 +196,7 @@ extension Draft {
     for (key, value) in values.sorted(by: { $0.key < $1.key }) where value.utf8.count > 200 {
       throw Refusal(
         .invalidConfiguration,
-        "the value of \"\(key.prefix(100))\" has \(value.utf8.count) bytes; at most 200 are allowed", field: key)
+        "the value of \"\(key.cut(toBytes: 100))\" has \(value.utf8.count) bytes; at most 200 are allowed", field: key)
     }
   }
 

@@ -125,16 +125,3 @@ extension MetadataImage {
   /// The outcome of the request remembered under `id`.
   func remembered(_ id: String) -> RememberedRequest? { rememberedByID[id] }
 }
-
-extension Array {
-  /// The first index at which `isAfter` is true. It must then be true for all later elements too.
-  func partitioningIndex(where isAfter: (Element) -> Bool) -> Int {
-    var low = 0
-    var high = count
-    while low < high {
-      let middle = low + (high - low) / 2
-      if isAfter(self[middle]) { high = middle } else { low = middle + 1 }
-    }
-    return low
-  }
-}

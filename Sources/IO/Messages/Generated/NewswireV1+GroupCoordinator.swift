@@ -404,7 +404,7 @@ extension NewswireV1 {
 
   /// Asks for a description of groups.
   public struct DescribeGroupsRequest: Message {
-    /// The groups' names; at least one, at most 100.
+    /// The groups' names; at least one, at most 100, none of them twice.
     public var groups: [String] = []
     /// Whether to include the log ends and the lag, which requires calls to the partitions' leaders. Default: no.
     public var includeLag: Bool = false

@@ -55,10 +55,3 @@ extension Status {
     return Refusal(received: message, reason, metadata: info.metadata, field: field)
   }
 }
-
-extension String {
-  /// This text, cut to about `count` bytes.
-  func cut(toBytes count: Int) -> String {
-    utf8.count <= count ? self : String(decoding: utf8.prefix(count), as: UTF8.self) + "…"
-  }
-}

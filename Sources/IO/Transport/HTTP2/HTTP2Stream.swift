@@ -39,6 +39,8 @@ final class HTTP2Stream {
   private var uncredited = 0
   /// True while receiving is paused.
   private(set) var isPaused = false
+  /// True while the handler is not done with the last message. Not even the end is delivered then.
+  private var isHeld = false
 
   // Sending.
   private var outbound = OutboundQueue()
@@ -201,6 +203,15 @@ final class HTTP2Stream {
     deliverWaiting()
   }
 
+  /// Delivers nothing more until `release`, whether receiving is paused or not.
+  func hold() { isHeld = true }
+
+  /// Delivers what has come since `hold`.
+  func release() {
+    isHeld = false
+    deliverWaiting()
+  }
+
   /// Discards everything else that the peer sends on this stream.
   func discardIncoming() {
     isDiscarding = true
@@ -224,7 +235,7 @@ final class HTTP2Stream {
     isDelivering = false
     endHasCome = false
     endIsTold = false
-    isPaused = false
+    (isPaused, isHeld) = (false, false)
     uncredited = 0
     outbound.removeAll()
     ending = .open
@@ -293,7 +304,7 @@ final class HTTP2Stream {
     if !assembler.isAtBoundary {
       isDiscarding = true
       handler?.messageRefused(.malformed("the stream ended inside a message"))
-    } else if waiting.isEmpty {
+    } else if waiting.isEmpty, !isHeld {
       tellEnd()
     }
     // Once its response is complete, a server needs nothing more from the client.
@@ -315,7 +326,7 @@ final class HTTP2Stream {
   func detach() { session = nil }
 
   private func deliver(_ message: ByteSlice, _ isCompressed: Bool) {
-    guard isPaused || isDelivering || !waiting.isEmpty else {
+    guard isPaused || isHeld || isDelivering || !waiting.isEmpty else {
       handler?.messageReceived(message, isCompressed: isCompressed)
       return
     }
@@ -337,13 +348,13 @@ final class HTTP2Stream {
     guard !isDelivering else { return }
     isDelivering = true
     let current = generation
-    while !isPaused, !isDiscarding, let next = waiting.popFirst() {
+    while !isPaused, !isHeld, !isDiscarding, let next = waiting.popFirst() {
       handler?.messageReceived(next.message, isCompressed: next.isCompressed)
       if generation != current { return }
     }
     isDelivering = false
     guard !isDiscarding else { return }
-    if waiting.isEmpty, endHasCome, !isPaused { tellEnd() }
+    if waiting.isEmpty, endHasCome, !isPaused, !isHeld { tellEnd() }
     if generation == current { credit() }
   }
 
@@ -356,7 +367,7 @@ final class HTTP2Stream {
   /// Returns flow-control credit for processed data, in steps large enough to be worth a frame.
   private func credit() {
     guard let session, isOpen, uncredited > 0 else { return }
-    guard isDiscarding || (!isPaused && waiting.isEmpty) else { return }
+    guard isDiscarding || (!isPaused && !isHeld && waiting.isEmpty) else { return }
     guard uncredited >= session.limits.streamWindowBytes / 4 else { return }
     session.consume(id, uncredited)
     uncredited = 0

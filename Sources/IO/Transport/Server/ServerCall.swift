@@ -263,11 +263,9 @@ final class ServerCall {
 
 extension ServerCall: HTTP2StreamHandler {
   func messageReceived(_ message: ByteSlice, isCompressed: Bool) {
-    do throws(Status) {
-      let plain = isCompressed ? try decompress(message) : message
-      requestWasCompressed = isCompressed
-      take(plain)
-    } catch { abort(error, .failed(error)) }
+    requestWasCompressed = isCompressed
+    guard isCompressed else { return take(message) }
+    do throws(Status) { try decompress(message) } catch { abort(error, .failed(error)) }
   }
 
   private func take(_ message: ByteSlice) {
@@ -279,11 +277,26 @@ extension ServerCall: HTTP2StreamHandler {
     }
   }
 
-  private func decompress(_ message: ByteSlice) throws(Status) -> ByteSlice {
+  private func decompress(_ message: ByteSlice) throws(Status) {
     guard requestsAreGzip else {
       throw Status(.internal, "a message is marked as compressed, but the call has no grpc-encoding")
     }
-    return try GzipCodec.decompress(message, bytesMax: stream.messageBytesMax)
+    if let plain = try Inflater.quickly(message, bytesMax: stream.messageBytesMax) { return take(plain) }
+    stream.hold()
+    connection.server.inflater.append(
+      Inflater.Job(
+        message: message, bytesMax: stream.messageBytesMax,
+        isWanted: { [self, generation] in self.generation == generation && !isAnswered },
+        completion: { [self] in decompressed($0) }))
+  }
+
+  private func decompressed(_ result: Result<ByteSlice, Status>) {
+    let current = generation
+    switch result {
+    case .success(let plain): take(plain)
+    case .failure(let status): abort(status, .failed(status))
+    }
+    if generation == current { stream.release() }
   }
 
   func endReceived() {

@@ -4,6 +4,7 @@ import Runtime
 /// The part of a server on one loop: its connections and, on the first loop, the listeners. Belongs to the loop.
 final class ServerLoop {
   let requests = MessageDecoder()
+  let inflater: Inflater
   private let loop: EventLoop
   private let number: Int
   private let shared: ServerShared
@@ -16,6 +17,7 @@ final class ServerLoop {
     self.loop = loop
     self.number = number
     self.shared = shared
+    inflater = Inflater(loop)
   }
 
   /// Starts listening. Returns the address with its actual port. `look` is called every `LoopChoice.interval`.

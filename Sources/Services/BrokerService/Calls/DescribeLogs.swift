@@ -41,9 +41,11 @@ extension BrokerCalls {
     guard !topics.isEmpty else { return nil }
     let image = view.image
     var wanted: Set<TopicPartition> = []
+    var whole: Set<TopicID> = []
     for item in topics {
       let topic = try image.topic(called: item.topic, id: item.topicID)
       for partition in item.partitions { _ = try topic.state(of: partition) }
+      guard !item.partitions.isEmpty || whole.insert(topic.id).inserted else { continue }
       let all = item.partitions.isEmpty ? topic.partitions.indices.map { Int32($0) } : item.partitions
       wanted.formUnion(all.map(topic.place))
     }

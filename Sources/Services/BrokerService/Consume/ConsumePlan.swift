@@ -26,6 +26,7 @@ struct ConsumePlan: Sendable {
 
   init(_ request: NewswireV1.ConsumeRequest, _ image: MetadataImage) throws(Refusal) {
     try Self.check(partitionCount: request.partitions.count)
+    try Self.check(rack: request.rack)
     wishes = ReadWishes(
       isStructured: try Self.isStructured(request.form), bytesMax: try Self.bytesMax(request.maxBytes),
       untilEnd: request.untilEnd,
@@ -40,11 +41,12 @@ struct ConsumePlan: Sendable {
         guard [.unknownTopic, .partitionOutOfRange].contains(error.reason) else { throw error }
         missing.append((wanted, error))
       }
+      guard parts.count <= Self.partitionsMax else {
+        throw Refusal(
+          .invalidRequest, "the topics have more than \(Self.partitionsMax) partitions in total", field: "partitions")
+      }
     }
     if parts.isEmpty, let first = missing.first { throw first.refusal }
-    guard parts.count <= Self.partitionsMax else {
-      throw Refusal(.invalidRequest, "the topics have \(parts.count) partitions in total", field: "partitions")
-    }
     guard Set(parts.map(\.place)).count == parts.count else {
       throw Refusal(.invalidRequest, "a partition is given twice", field: "partitions")
     }
@@ -74,7 +76,15 @@ struct ConsumePlan: Sendable {
     }
   }
 
-  /// Limits the size of the next answer while memory is short. Batches are sent from their files, and take no memory.
+  /// Refuses a name that no broker's rack can have.
+  static func check(rack: String) throws(Refusal) {
+    guard rack.utf8.count <= 255 else {
+      throw Refusal(.invalidRequest, "rack has \(rack.utf8.count) bytes; at most 255 are allowed", field: "rack")
+    }
+  }
+
+  /// Limits the size of the next answer while memory is short. Batches are sent from their files, or from a few
+  /// buffers of the loop.
   static func limit(_ bytes: Int, _ wishes: ReadWishes, in context: CallContext) -> Int {
     !wishes.isStructured || context.hasRoomForLarge ? bytes : min(bytes, bytesMaxWhenShort)
   }

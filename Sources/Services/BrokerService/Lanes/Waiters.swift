@@ -1,3 +1,5 @@
+internal import Model
+
 /// Callbacks that wait for the same event. Each is called once, in the order in which they were added.
 final class Waiters {
   /// Identifies a callback.
@@ -6,15 +8,18 @@ final class Waiters {
     fileprivate let number: Int
 
     /// Removes the callback, unless it is already due.
-    func cancel() { waiters.waiting.removeAll { $0.number == number } }
+    func cancel() { waiters.cancel(number) }
   }
 
   private struct Waiter {
     let number: Int
-    let body: () -> Void
+    /// Nil once it is cancelled.
+    var body: (() -> Void)?
   }
 
+  /// Ordered by number.
   private var waiting: [Waiter] = []
+  private var cancelledCount = 0
   /// An empty list for those that begin to wait while the others are called.
   private var spare: [Waiter] = []
   private var lastNumber = 0
@@ -32,8 +37,19 @@ final class Waiters {
     var due: [Waiter] = []
     swap(&due, &spare)
     swap(&due, &waiting)
-    for waiter in due { waiter.body() }
+    cancelledCount = 0
+    for waiter in due { waiter.body?() }
     due.removeAll(keepingCapacity: true)
     swap(&due, &spare)
+  }
+
+  /// Leaves a gap, and closes the gaps together: thousands may stop waiting at once.
+  private func cancel(_ number: Int) {
+    let index = waiting.partitioningIndex { $0.number >= number }
+    guard index < waiting.count, waiting[index].number == number, waiting[index].body.take() != nil else { return }
+    cancelledCount += 1
+    guard cancelledCount * 2 > waiting.count else { return }
+    waiting.removeAll { $0.body == nil }
+    cancelledCount = 0
   }
 }

@@ -133,7 +133,7 @@ final class ProduceOperation {
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic) throws(Refusal) {
     let (now, turn) = (wallClock(), lane.nextTurn())
     if !ProducePlan.isHeavy(request, topic.configuration) {
-      let allowance = request.batches.count > 0 ? lane.produceSpares.allowance.renewed() : nil
+      let allowance = request.batches.count > 0 ? lane.produceSpares.allowance.renewed(at: loop.now) : nil
       do throws(Refusal) {
         try ProducePlan.add(
           request, to: &writes, topic: topic, now: now, turn: turn, allowance: allowance,

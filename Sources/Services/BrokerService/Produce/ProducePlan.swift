@@ -76,15 +76,19 @@ enum ProducePlan {
 
   /// True if planning the request would block an event loop for too long.
   static func isHeavy(_ request: NewswireV1.ProduceRequest, _ configuration: TopicConfiguration) -> Bool {
-    guard let batches = request.batches.slice, batches.count > quickBytesMax else {
+    guard let batches = request.batches.slice, !batches.isEmpty else {
       return request.records.count > 1000
-        || configuration.codec != .none && request.records.reduce(0) { $0 + ($1.value?.count ?? 0) } > quickBytesMax
+        || configuration.codec != .none && request.records.reduce(0) { $0 + $1.roughSize } > quickBytesMax
     }
+    let isLarge = batches.count > quickBytesMax
+    guard isLarge || configuration.compression != .producer else { return false }
     return batches.withUnsafeBytes { bytes in
       var sequence = RecordBatchSequence(bytes)
       while let batch = try? sequence.next() {
         let codec = batch.header.attributes.codec
-        if codec != CompressionCodec.none || configuration.recompresses(codec) { return true }
+        let (isOpened, isPacked) = (codec != CompressionCodec.none, configuration.recompresses(codec))
+        // Even a small batch can hold much to be compressed again.
+        if isLarge ? isOpened || isPacked : isOpened && isPacked { return true }
       }
       return false
     }

@@ -1,4 +1,5 @@
 internal import Compression
+internal import Model
 internal import RecordBatch
 
 /// Limits how many bytes one request's compressed records may expand to, so that a small request cannot take much time
@@ -10,6 +11,7 @@ final class UnpackAllowance {
   private let batchBytesMax: Int
   private let bytesMax: Int
   private var bytes = 0
+  private var renewedAt = Instant(0)
   /// True if a batch was not decompressed because it would have exceeded the limit.
   private(set) var isUsedUp = false
 
@@ -33,9 +35,10 @@ final class UnpackAllowance {
     self.batchBytesMax = batchBytesMax
   }
 
-  /// Makes the whole limit available for another request.
-  func renewed() -> UnpackAllowance {
-    (bytes, isUsedUp) = (0, false)
+  /// Prepares for another request. Those within 10 ms share the limit, or a series of them could keep a loop busy.
+  func renewed(at now: Instant) -> UnpackAllowance {
+    if now - renewedAt >= .milliseconds(10) { (bytes, renewedAt) = (0, now) }
+    isUsedUp = false
     return self
   }
 
@@ -50,6 +53,8 @@ final class UnpackAllowance {
       bytes += opened.count
       return opened
     } catch {
+      // A failure may have taken as long.
+      bytes += allowed
       if case .exceedsLimit = error.reason, allowed < limit { isUsedUp = true }
       throw .decompressionFailed(error.description)
     }

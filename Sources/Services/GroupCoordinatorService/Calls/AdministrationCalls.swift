@@ -16,6 +16,9 @@ extension GroupCalls {
     _ request: API.DescribeGroupsRequest, _ context: CallContext
   ) async throws -> API.DescribeGroupsResponse {
     try checkGroups(request.groups)
+    guard Set(request.groups).count == request.groups.count else {
+      throw Refusal(.invalidRequest, "a group is named twice", field: "groups")
+    }
     var descriptions: [API.GroupDescription] = []
     for group in request.groups {
       do {

@@ -154,7 +154,7 @@ struct GroupCalls: Sendable {
   }
 
   /// The partitions that a caller refers to, split into existing and unknown ones. A topic without partitions stands
-  /// for all of them.
+  /// for all of them. One that exists is listed once, however often it is named.
   func places(_ topics: [API.TopicPartitions]) throws(Refusal) -> (known: [TopicPartition], unknown: [UnknownPlace]) {
     var (known, unknown): ([TopicPartition], [UnknownPlace]) = ([], [])
     for entry in topics {
@@ -164,17 +164,18 @@ struct GroupCalls: Sendable {
         throw Refusal(
           .invalidRequest, "more than \(policy.partitionsPerRequestMax) partitions are named", field: "topics")
       }
+      // The answer repeats these for each partition.
+      let (name, id) = (entry.topic.cut(toBytes: TopicName.lengthMax), Array(entry.topicID.prefix(16)))
       for partition in partitions {
         do throws(Refusal) {
           known.append(try place(entry.topic, entry.topicID, partition))
         } catch {
-          unknown.append(
-            UnknownPlace(
-              topic: entry.topic, topicID: entry.topicID, partition: partition, error: API.ErrorDetail(error)))
+          unknown.append(UnknownPlace(topic: name, topicID: id, partition: partition, error: API.ErrorDetail(error)))
         }
       }
     }
-    return (known, unknown)
+    var seen: Set<TopicPartition> = []
+    return (known.filter { seen.insert($0).inserted }, unknown)
   }
 
   /// All partitions of these topics, sorted.

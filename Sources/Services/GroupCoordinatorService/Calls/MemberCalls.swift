@@ -121,7 +121,8 @@ extension GroupCalls {
     guard !name.isEmpty else { return nil }
     guard let assignor = Assignor(rawValue: name) else {
       let known = Assignor.allCases.map(\.rawValue).joined(separator: ", ")
-      throw Refusal(.unsupported, "there is no assignor \"\(name.prefix(64))\"; there are: \(known)", field: "assignor")
+      throw Refusal(
+        .unsupported, "there is no assignor \"\(name.cut(toBytes: 64))\"; there are: \(known)", field: "assignor")
     }
     return assignor
   }

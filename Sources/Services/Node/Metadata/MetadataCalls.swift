@@ -46,6 +46,10 @@ public struct MetadataCalls: Sendable {
       guard request.topics.count <= Self.namedTopicsMax else {
         throw Refusal(.invalidRequest, "more than \(Self.namedTopicsMax) topics are named", field: "topics")
       }
+      let partitionCount = request.topics.reduce(0) { $0 + (image.topic($1)?.partitions.count ?? 0) }
+      guard partitionCount <= max(image.partitionCount, Self.partitionsPerPageMax) else {
+        throw Refusal(.invalidRequest, "large topics are named more than once", field: "topics")
+      }
       return API.DescribeTopicsResponse(topics: request.topics.map { image.topicDescription($0) })
     }
     let after = try request.pageToken.isEmpty ? nil : pageStart(request.pageToken)

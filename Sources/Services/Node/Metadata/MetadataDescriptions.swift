@@ -20,7 +20,7 @@ extension MetadataImage {
   /// The refusal for a topic that does not exist.
   public func unknownTopic(_ reference: NewswireV1.TopicReference) -> Refusal {
     let id = UUID128(bytes: reference.topicID).map { "\($0)" } ?? "of \(reference.topicID.count) bytes"
-    let name = "\"\(reference.topic.prefix(TopicName.lengthMax))\""
+    let name = "\"\(reference.topic.cut(toBytes: TopicName.lengthMax))\""
     let what =
       switch (reference.topic.isEmpty, reference.topicID.isEmpty) {
       case (true, false): "no topic with the id \(id)"

@@ -60,8 +60,13 @@ struct TopicWatch {
     }
     var found: [Topic] = []
     var unknown: [NewswireV1.TopicReference] = []
+    var seen: Set<TopicID> = []
     for reference in request.topics {
-      if let topic = image.topic(reference) { found.append(topic) } else { unknown.append(reference) }
+      guard let topic = image.topic(reference) else {
+        unknown.append(reference)
+        continue
+      }
+      if seen.insert(topic.id).inserted { found.append(topic) }
     }
     return (found, unknown)
   }

@@ -118,7 +118,8 @@ struct TLSPipe: Sendable {
     return threadTime() - began
   }
 
-  private func stream(_ batch: UnsafeMutableRawBufferPointer, from source: Int32?, over session: TLSPipeSession) throws {
+  private func stream(_ batch: UnsafeMutableRawBufferPointer, from source: Int32?, over session: TLSPipeSession) throws
+  {
     for number in 0..<totalBytes / batchBytes {
       if let source {
         let place = number * batchBytes % (Self.sourceBytes / batchBytes * batchBytes)

@@ -1,7 +1,5 @@
-internal import Runtime
-
 /// Runs `work` off the event loops, then `completion` on `loop`. Call it on `loop`, for work that would block it.
-func besideLoop<Answer: Sendable>(
+public func besideLoop<Answer: Sendable>(
   _ loop: EventLoop, _ work: @escaping @Sendable () -> Answer, completion: @escaping (Answer) -> Void
 ) {
   let completion = LoopBound(completion, on: loop)

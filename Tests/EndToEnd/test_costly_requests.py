@@ -1,0 +1,135 @@
+"""Small requests that ask for much work. However they are answered, other clients must still be served."""
+
+import contextlib
+import threading
+import time
+
+import grpc
+import pytest
+from test_bombs import MIB, bomb, peak_bytes
+
+from Harness.cluster import Cluster
+from Harness.stubs import broker, coordinator, groups, metadata, types
+
+WIDE = 2000
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    """Its services have one loop each, so whatever holds up a loop holds up everybody."""
+    with Cluster(tmp_path_factory.mktemp("cluster"), environment={"NEWSWIRE_LOOPS": "1"}) as running:
+        running.create_topic("wide", WIDE)
+        running.create_topic("calm")
+        yield running
+
+
+@contextlib.contextmanager
+def others_are_served(cluster):
+    """Asks the broker again and again over another connection. No answer may take as long as a third of its lease."""
+    address = f"localhost:{cluster.port('broker')}"
+    request = broker.FetchRequest(partitions=[broker.FetchPartition(topic="calm")])
+    is_over, waits = threading.Event(), []
+
+    def ask(fetch):
+        while not is_over.wait(0.01):
+            began = time.monotonic()
+            with contextlib.suppress(grpc.RpcError):
+                fetch(request, timeout=10)
+            waits.append(time.monotonic() - began)
+
+    with grpc.secure_channel(address, cluster.credentials(), [("grpc.use_local_subchannel_pool", 1)]) as channel:
+        fetch = channel.unary_unary("/newswire.v1.Broker/Fetch", broker.FetchRequest.SerializeToString)
+        fetch(request, timeout=10)
+        asking = threading.Thread(target=ask, args=(fetch,))
+        asking.start()
+        try:
+            yield
+        finally:
+            is_over.set()
+            asking.join()
+    assert max(waits, default=0) < 1.6
+    assert peak_bytes(cluster.pid("broker-1")) < 500 * MIB
+
+
+def test_consuming_a_topic_thousands_of_times_is_refused_before_it_is_planned(cluster, refused):
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="wide")] * 10_000)
+    with others_are_served(cluster):
+        assert refused(lambda: next(cluster.broker().Consume(request, timeout=30)))[1] == "INVALID_REQUEST"
+
+
+def test_the_logs_of_a_topic_that_is_named_thousands_of_times_are_described_once(cluster):
+    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic="wide")] * 50_000, page_size=10)
+    with others_are_served(cluster):
+        assert [log.partition for log in cluster.broker().DescribeLogs(request, timeout=30).logs] == list(range(10))
+
+
+def test_thousands_of_readers_stop_waiting_for_one_partition(cluster, topic):
+    request = broker.FetchRequest(partitions=[broker.FetchPartition(topic=topic)] * 10_000)
+    request.max_wait.seconds = 1
+    with others_are_served(cluster):
+        calls = [cluster.broker().Fetch.future(request, timeout=60) for _ in range(6)]
+        assert all(len(call.result().partitions) == 10_000 for call in calls)
+
+
+def test_a_topic_that_is_named_many_times_is_not_described_many_times(cluster, refused):
+    node, named = cluster.metadata("broker"), [types.TopicReference(topic="wide")] * 1000
+    with others_are_served(cluster):
+        assert refused(lambda: node.DescribeTopics(metadata.DescribeTopicsRequest(topics=named), timeout=30))[1] == "INVALID_REQUEST"
+        watch = node.WatchTopics(metadata.WatchTopicsRequest(topics=named), timeout=30)
+        first = next(watch)
+        watch.cancel()
+    assert first.complete and [topic.topic for topic in first.topics] == ["wide"]
+
+
+def test_a_long_rack_is_refused(cluster, refused):
+    request = broker.FetchRequest(partitions=[broker.FetchPartition(topic="calm")], rack="r" * 256)
+    assert refused(lambda: cluster.broker().Fetch(request, timeout=30))[1] == "INVALID_REQUEST"
+
+
+@pytest.mark.parametrize("long", ["n" * 3_000_000, "a" + "\u0301" * 1_500_000], ids=["many characters", "one character"])
+def test_a_long_name_is_not_repeated_for_each_partition(cluster, name, long):
+    named = [types.TopicPartitions(topic=long, partitions=range(2000))]
+    answer = cluster.groups().FetchOffsets(groups.FetchOffsetsRequest(group=name, topics=named), timeout=10)
+    assert len(answer.offsets) == 2000 and answer.offsets[0].error.reason == "UNKNOWN_TOPIC"
+    assert answer.ByteSize() < 2 * MIB
+
+
+def test_an_offset_or_a_group_that_is_named_many_times_is_not_sent_many_times(cluster, name, refused):
+    named = [types.TopicPartitions(topic="calm", partitions=[0] * 1000)]
+    assert len(cluster.groups().FetchOffsets(groups.FetchOffsetsRequest(group=name, topics=named), timeout=10).offsets) == 1
+    twice = groups.DescribeGroupsRequest(groups=[name, name])
+    assert refused(lambda: cluster.groups().DescribeGroups(twice, timeout=10))[1] == "INVALID_REQUEST"
+
+
+def test_validated_topics_count_towards_the_limit_of_the_cluster_until_their_request_ends(cluster):
+    wished = [coordinator.NewTopic(name=f"tried-{number}", partitions=10_000) for number in range(1000)]
+    request = coordinator.CreateTopicsRequest(topics=wished, validate_only=True)
+    for _ in range(2):
+        answers = cluster.coordinator().CreateTopics(request, timeout=10).topics
+        assert [answer.error.reason for answer in answers] == [""] * 19 + ["RESOURCE_EXHAUSTED"] * 981
+
+
+def test_a_series_of_small_batches_that_hold_much_is_compressed_again_off_the_loop(cluster, name):
+    cluster.create_topic(name, **{"compression.type": "gzip"})
+    request = broker.ProduceRequest(topic=name, partition=0, batches=bomb("zstd", 1, MIB - 100), unordered=True)
+    with others_are_served(cluster):
+        answers = list(cluster.broker().ProduceStream(iter([request] * 600), timeout=120))
+    assert sorted(answer.partitions[0].base_offset for answer in answers) == list(range(600))
+
+
+def test_compressed_messages_keep_their_order_whether_they_hold_much_or_little(cluster, topic):
+    sizes = [10, 900_000, 900_000, 20, 3000, 500_000, 30] * 20 + [900_000]
+    requests = (broker.ProduceRequest(topic=topic, partition=0, records=[types.Record(value=bytes(size))]) for size in sizes)
+    answers = cluster.broker().ProduceStream(requests, timeout=60, compression=grpc.Compression.Gzip)
+    assert [answer.partitions[0].base_offset for answer in answers] == list(range(len(sizes)))
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic)], until_end=True)
+    assert [len(r.value) for answer in cluster.broker().Consume(request, timeout=60) for r in answer.records] == sizes
+
+
+def test_compressed_messages_that_hold_much_are_opened_one_at_a_time_and_may_be_cancelled(cluster):
+    request = broker.ProduceRequest(topic="unknown", records=[types.Record(value=bytes(4_000_000))])
+    with others_are_served(cluster):
+        calls = [cluster.broker().Produce.future(request, timeout=60, compression=grpc.Compression.Gzip) for _ in range(100)]
+        for call in calls[::3]:
+            call.cancel()
+        assert {call.code() for call in calls} <= {grpc.StatusCode.NOT_FOUND, grpc.StatusCode.CANCELLED}
