@@ -39,8 +39,9 @@ def test_what_was_never_synced_is_synced_when_the_topic_begins_to_ask_for_it(clu
     until("all is synced", lambda: [log.synced_offset for log in every_log(cluster, name)] == [2] * 3, 10)
 
 
-def test_expired_records_leave_the_disks_of_followers_too(cluster, name):
-    cluster.create_topic(name, **{"retention.ms": "1000"})
+@pytest.mark.parametrize("flush", ["disk", "os"])
+def test_expired_records_leave_the_disks_of_followers_too(cluster, name, flush):
+    cluster.create_topic(name, flush=flush, **{"retention.ms": "1000"})
     produce(cluster, name, ["one", "two"])
     until("all is gone", lambda: [log.size_bytes for log in every_log(cluster, name)] == [0] * 3, 10)
     assert write(cluster, name, records=[types.Record(value=b"three")]).base_offset == 2

@@ -72,6 +72,38 @@ struct CompactionPlanTests {
     #expect(isDue(host, after: .seconds(3600)))
   }
 
+  @Test("the least lag does not add to the longest")
+  func bothLags() throws {
+    let host = try log(Self.rules(lagMin: .seconds(50), lagMax: .seconds(60), ratio: 1), segments: 0)
+    try host.append(keyed([("k", "v")]))
+    for second in 1...60 {
+      #expect(!isDue(host), "after \(second - 1) s")
+      host.now = Timestamp(host.now.rawValue + 1000)
+      host.ask { log, effects in log.rollForCompaction(now: host.now, into: &effects) }
+      try host.perform()
+    }
+    #expect(isDue(host))
+  }
+
+  @Test("a key that is written once expires, although others are written and compacted all the time")
+  func expiry() throws {
+    var rules = CompactionTests.configuration(segmentBytes: 1 << 20)
+    (rules.retentionAge, rules.segmentAgeMax) = (.seconds(60), .seconds(5))
+    let host = try SimulatedHost(rules)
+    try host.append(keyed([("once", "v")], timestamp: host.now.rawValue))
+    for second in stride(from: 5, through: 90, by: 5) {
+      host.now = Timestamp(host.now.rawValue + 5000)
+      try host.append(keyed([("often", "v")], timestamp: host.now.rawValue))
+      try host.perform()
+      try host.clean()
+      host.ask { log, effects in log.applyRetention(now: host.now, highWatermark: log.logEndOffset, into: &effects) }
+      try host.perform()
+      if second == 60 || second == 90 {
+        #expect(try host.readRecords().contains { $0.key == "once" } == (second == 60))
+      }
+    }
+  }
+
   @Test("after the longest lag a log is cleaned whatever the ratio, and its active segment is closed")
   func lagMax() throws {
     let host = try log(Self.rules(lagMax: .seconds(7200), ratio: 1), segments: 10, clean: 6)

@@ -60,6 +60,34 @@ struct DamageTests {
     #expect(opening(host).contains("all of its bytes are there"))
   }
 
+  @Test("a flipped bit among records of zeros is damage, although their sectors look unwritten", arguments: [1, 2])
+  func flippedAmongZeros(batch number: Int) throws {
+    // The offset, the length, the magic number, the checksum, the rest of the header, and two values.
+    for byte in [0, 7, 9, 11, 16, 17, 20, 22, 44, 100, 1500, 2400] {
+      let host = try SimulatedHost()
+      let size = try (0..<3).map { _ in try host.append(batch(2, bytes: 1200, fill: 0)).bytes.count }[0]
+      try host.perform()
+      host.disk.files[Self.records]!.current[number * size + byte] ^= 4
+      #expect(opening(host).contains("is damaged at byte \(number * size)"), "byte \(byte)")
+    }
+  }
+
+  @Test("a lost sector among records of zeros is an unfinished write, even if it held a single bit")
+  func lostAmongZeros() throws {
+    for value in [[1], [1, 2, 3]] as [[UInt8]] {
+      let host = try SimulatedHost()
+      var builder = RecordBatchBuilder()
+      let zeros = [UInt8](repeating: 0, count: 1100)
+      builder.append(key: nil, value: zeros + value + zeros, timestamp: Timestamp(0))
+      try host.append(try builder.build(codec: .none, producer: nil, compressor: turningCodecs.compress))
+      try host.append(batch(2, bytes: 300))
+      try host.perform()
+      host.disk.files[Self.records]!.current.replaceSubrange(1024..<1536, with: zeros.prefix(512))
+      try host.reopen()
+      #expect(host.log.logEndOffset == .zero)
+    }
+  }
+
   @Test("a whole batch of an earlier leader epoch than the one before it is refused, though a sector looks unwritten")
   func earlierEpoch() throws {
     let host = try SimulatedHost()

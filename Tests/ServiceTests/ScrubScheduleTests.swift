@@ -26,7 +26,7 @@ struct ScrubScheduleTests {
     for (second, place) in places.enumerated() {
       #expect(schedule.next(among: places, at: after(Int64(second))) == place)
       let reached = self.place(7, 70)
-      schedule.reached(reached)
+      schedule.reached(reached, reading: 70, of: 70)
       #expect(schedule.next(among: [], at: after(Int64(second))) == place)
       #expect(schedule.current?.behind == reached)
       schedule.passed(at: after(Int64(second)))
@@ -38,16 +38,26 @@ struct ScrubScheduleTests {
     #expect(schedule.next(among: places, at: after(103)) == places[1])
   }
 
-  @Test("one that is new comes first, one that is gone is forgotten, and a lost pass begins anew")
+  @Test("a pass ends when it has read more than the log held at first, however fast that grows")
+  func growing() {
+    var schedule = ScrubSchedule(interval: .seconds(100))
+    for next in places {
+      #expect(schedule.next(among: places, at: after(0)) == next)
+      for piece in 1...4 {
+        #expect(!schedule.hasReadEnough)
+        schedule.reached(place(Int64(piece), 100 * piece), reading: 100, of: 300 * piece)
+      }
+      #expect(schedule.hasReadEnough)
+      schedule.passed(at: after(0))
+    }
+  }
+
+  @Test("one that is new comes first, and one that is gone is forgotten")
   func changes() {
     var schedule = ScrubSchedule(interval: .seconds(1))
     #expect(schedule.next(among: [places[1]], at: after(0)) == places[1])
     schedule.passed(at: after(0))
     #expect(schedule.next(among: [places[0], places[1]], at: after(50)) == places[0])
-    schedule.reached(place(1, 9))
-    schedule.lost()
-    #expect(schedule.next(among: [places[0], places[1]], at: after(51)) == places[0])
-    #expect(schedule.current?.behind == nil)
     schedule.passed(at: after(51))
     #expect(schedule.next(among: [places[2]], at: after(51)) == places[2])
     schedule.passed(at: after(51))

@@ -38,3 +38,18 @@ public struct CRC32C: Sendable {
   /// The checksum of all bytes added so far.
   public var value: UInt32 { ~state }
 }
+
+extension CRC32C {
+  /// Which of `count` bytes has a flipped bit, given the XOR of their checksum and the expected one; nil if no single bit
+  /// explains it. Other damage passes for such a bit with a chance of `8 * count` in 2^32.
+  public static func flippedByte(among count: Int, difference: UInt32) -> Int? {
+    let polynomial: UInt32 = 0x82f6_3b78
+    // What the last bit changes. Each earlier one has gone through the register once more.
+    var change = polynomial
+    for bit in 0..<8 * count {
+      if change == difference { return count - 1 - bit / 8 }
+      change = change >> 1 ^ (change & 1) * polynomial
+    }
+    return nil
+  }
+}

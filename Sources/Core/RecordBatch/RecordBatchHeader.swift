@@ -34,7 +34,7 @@ public struct RecordBatchHeader: Hashable, Sendable {
   /// The only supported format version.
   public static let magic: Int8 = 2
   /// The position at which the checksum's coverage starts.
-  static let checkedFrom = 21
+  public static let checkedFrom = 21
 
   /// The offset of the first record. Arbitrary until the leader has stamped it.
   public var baseOffset: Offset

@@ -36,8 +36,12 @@ public struct LogConfiguration: Hashable, Sendable {
     self.compaction = compaction
   }
 
-  /// The age at which the active segment is closed. Takes the maximum compaction lag into account.
-  var rollAge: Duration { compaction?.lagMax.map { min($0, segmentAgeMax) } ?? segmentAgeMax }
+  /// The age at which the active segment is closed. The minimum compaction lag counts from then, and should end within
+  /// the maximum.
+  var rollAge: Duration {
+    guard let compaction, let lagMax = compaction.lagMax else { return segmentAgeMax }
+    return min(max(lagMax - compaction.lagMin, lagMax / 10), segmentAgeMax)
+  }
 }
 
 /// A log configuration shared in memory by all logs of a topic.

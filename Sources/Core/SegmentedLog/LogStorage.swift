@@ -106,7 +106,7 @@ struct SegmentScanner<Storage: LogStorage> {
 
   /// Verifies the batch's checksum.
   mutating func isChecksumRight(_ header: RecordBatchHeader, at position: Int) throws(LogFailure) -> Bool {
-    try checksum(from: position + 21, to: position + header.sizeInBytes) == header.checksum
+    try checksum(from: position + RecordBatchHeader.checkedFrom, to: position + header.sizeInBytes) == header.checksum
   }
 
   /// The checksum of the bytes between two positions; nil if the file ends first.

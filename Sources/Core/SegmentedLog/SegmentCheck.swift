@@ -1,4 +1,4 @@
-internal import Model
+public import Model
 internal import RecordBatch
 
 /// Verifies part of a segment on disk.
@@ -10,7 +10,7 @@ public struct SegmentCheck: Hashable, Sendable {
   /// The segment, up to what was durable when the check was created.
   public let segment: SegmentExtent
   /// The position to start from.
-  public let start: CheckedPlace
+  public private(set) var start: CheckedPlace
   /// The approximate number of bytes to read.
   public let bytesMax: Int
   let epochs: LeaderEpochHistory
@@ -82,6 +82,13 @@ public struct SegmentCheck: Hashable, Sendable {
     }
   }
 
+  /// This check, as if all batches had been found intact.
+  fileprivate var withoutRecords: SegmentCheck {
+    var check = self
+    check.start = CheckedPlace(position: segment.end, records: closed?.records ?? 0, version: version)
+    return check
+  }
+
   private func outcome(_ place: LogPosition, _ sum: UInt32, _ indexes: IndexState) -> Outcome {
     Outcome(reached: CheckedPlace(position: place, records: sum, version: version), indexes: indexes)
   }
@@ -132,6 +139,17 @@ extension SegmentedLog {
       index = isOver ? same + 1 : same
       from = isOver ? nil : place
     }
+    return check(ofSegmentAt: index, from: from, bytesMax: bytesMax)
+  }
+
+  /// Checks that read only the indexes of the segments whose first readable record is in `offsets`.
+  public func indexChecks(in offsets: Range<Offset>) -> [SegmentCheck] {
+    segments.indices.filter { offsets.contains(max(segments[$0].base, logStartOffset)) }.compactMap {
+      check(ofSegmentAt: $0, from: nil, bytesMax: 0)?.withoutRecords
+    }
+  }
+
+  private func check(ofSegmentAt index: Int, from: SegmentCheck.CheckedPlace?, bytesMax: Int) -> SegmentCheck? {
     let segment = segments[index]
     let beginning = LogPosition(offset: segment.base, segment: segment.id, position: 0)
     let start = from ?? SegmentCheck.CheckedPlace(position: beginning, records: 0, version: version)

@@ -296,6 +296,9 @@ public struct SegmentedLog: Sendable {
 
   // MARK: - Checkpoints
 
+  /// True while the last manifest that was requested is not on disk.
+  public var isCheckpointing: Bool { state == .open && checkpoint.number != checkpointsCount }
+
   /// Makes everything accepted so far durable, and then records it in a new manifest.
   mutating func writeCheckpoint(isClean: Bool = false, into effects: inout [LogEffect]) {
     index.addTimeEntry()

@@ -14,6 +14,7 @@ struct TailScan {
   /// The number of zero bytes at the end of a sector that indicates a partial write. Batches rarely have that many in a
   /// row.
   private static let tornBytesMin = 16
+  private static let sectorBytes = 512
 
   /// Creates a scan from `start` on; the checkpoint is the end of `log`.
   init(log: SegmentedLog, start: LogPosition, now: Timestamp) {
@@ -89,13 +90,12 @@ struct TailScan {
       throw .damaged(file: file, position: place.position, finding: "\(finding), in bytes that had been made durable")
     }
     if let next = try nextWhole(behind: place, &scanner) {
-      guard try !hasUnwrittenSector(from: place, to: next.position, &scanner) else { return }
+      guard try !looksTorn(from: place, to: next.position, &scanner) else { return }
       throw .damaged(
         file: file, position: place.position,
         finding: "\(finding), but whole record batches follow from offset \(next.offset) on; they were not skipped")
     }
-    guard try isThereInFullLength(place, &scanner),
-      try !hasUnwrittenSector(from: place, to: scanner.end, &scanner)
+    guard try isThereInFullLength(place, &scanner), try !looksTorn(from: place, to: scanner.end, &scanner)
     else { return }
     throw .damaged(
       file: file, position: place.position,
@@ -126,7 +126,7 @@ struct TailScan {
       head.count == RecordBatchHeader.byteCount ? head.bigEndian(UInt32.self, at: 17) : nil
     }
     guard let stated else { return false }
-    return try scanner.checksum(from: place.position + 21, to: scanner.end) == stated
+    return try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: scanner.end) == stated
   }
 
   /// The first intact batch after `place` that could belong to this log.
@@ -152,20 +152,47 @@ struct TailScan {
     return nil
   }
 
+  /// True if an unwritten sector explains the fault. Records may contain zeros too, so the checksum is asked first
+  /// whether the batch up to `end` is only a bit away from being whole.
+  private func looksTorn<Storage>(
+    from place: LogPosition, to end: Int, _ scanner: inout SegmentScanner<Storage>
+  ) throws(LogFailure) -> Bool {
+    let checkedFrom = place.position + RecordBatchHeader.checkedFrom
+    guard try hasUnwrittenSector(from: place, to: end, &scanner) else { return false }
+    guard end - place.position >= RecordBatchHeader.byteCount else { return true }
+    let (length, stated) = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) {
+      (Int($0.bigEndian(Int32.self, at: 8)), $0.bigEndian(UInt32.self, at: 17))
+    }
+    guard let found = try scanner.checksum(from: checkedFrom, to: end) else { return true }
+    if (found ^ stated).nonzeroBitCount <= 1 {
+      // The fault is in front of the checked bytes.
+      guard Self.sectorEnd(of: place.position) <= checkedFrom else { return false }
+      return try hasUnwrittenSector(from: place, to: place.position + 1, &scanner)
+    }
+    guard place.position + RecordBatchHeader.uncountedBytes + length == end,
+      let flipped = CRC32C.flippedByte(among: end - checkedFrom, difference: found ^ stated).map({ checkedFrom + $0 })
+    else { return true }
+    // A sector that held a single set bit may have been lost, too.
+    return try scanner.withBytes(at: flipped, count: Self.sectorEnd(of: flipped) - flipped) {
+      $0.allSatisfy { $0 == 0 }
+    }
+  }
+
+  private static func sectorEnd(of position: Int) -> Int { (position / sectorBytes + 1) * sectorBytes }
+
   /// True if a sector between the two positions was not completely written: all of it, its part within the range, or
   /// its end is zeros.
   private func hasUnwrittenSector<Storage>(
     from place: LogPosition, to end: Int, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Bool {
-    let sector = 512
     var position = place.position
     while position < end {
-      let sectorEnd = min((position / sector + 1) * sector, scanner.end)
+      let sectorEnd = min(Self.sectorEnd(of: position), scanner.end)
       let zeros = try scanner.withBytes(at: position, count: sectorEnd - position) { bytes in
         bytes.reversed().prefix { $0 == 0 }.count
       }
       let isZero = zeros == sectorEnd - position
-      let isWhole = sectorEnd - position == sector
+      let isWhole = sectorEnd - position == Self.sectorBytes
       let isFirst = position == place.position && hadToBeWritten(place, sectorEnd)
       // The last byte of a batch without headers is always zero.
       let isLast = sectorEnd == scanner.end && sectorEnd - position >= 2

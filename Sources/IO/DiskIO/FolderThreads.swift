@@ -25,6 +25,8 @@ final class FolderThreads: Sendable {
     var syncTime = Duration.zero
     /// Tracks readers of data that is not in memory.
     var coldReads = ColdReads()
+    /// The segments whose indexes are being rebuilt.
+    var rebuilding: Set<FileCache.Key> = []
 
     /// Adds an empty handover for `log` to those of this tick.
     func beginHandover(of log: PartitionLog) -> Handover {

@@ -60,6 +60,8 @@ final class BreakOff: Sendable {
 struct CompactionTrack {
   /// True from the request until the run has ended.
   var isAskedFor = false
+  /// True if retention was due during a run. It has its turn before the next one.
+  var hasPutOffRetention = false
   /// Cancels the current run; nil if there is none.
   var breakOff: BreakOff?
   /// The log's layout as the run last saw it. If it has changed otherwise, the segments that the run reads may be gone.
@@ -96,6 +98,7 @@ extension PartitionLog {
   /// Queues the log for compaction if it is due. Call it periodically.
   public func compactIfDue(by compactor: Compactor, now: Timestamp, highWatermark: Offset) {
     guard case .open = log.state, log.configuration.compaction != nil else { return }
+    if compaction.hasPutOffRetention { applyRetention(now: now, highWatermark: highWatermark) }
     log.rollForCompaction(now: now, into: &effects)
     ask()
     guard !compaction.isAskedFor, compactionDebt(now: now, highWatermark: highWatermark)?.isDue == true

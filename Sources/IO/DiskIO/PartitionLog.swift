@@ -113,7 +113,7 @@ public final class PartitionLog {
   public var history: LogHistory { log.history }
   /// Whether the log is open, failed or closed.
   public var state: SegmentedLog.State { log.state }
-  /// The size of the batches, in this log and others in its folder, that are not on disk yet.
+  /// The size of the batches and manifests, in this log and others in its folder, that are not on disk yet.
   public var waitingBytes: Int { threads.gathering.value.waitingBytes }
   /// The limit for `waitingBytes`. Further appends are refused.
   public var waitingBytesMax: Int { thread.waitingBytesMax }
@@ -230,10 +230,17 @@ public final class PartitionLog {
 
   /// Deletes segments below `highWatermark` that the configuration no longer keeps, and takes a checkpoint if enough
   /// has been written since the last one. Call it periodically.
+  ///
+  /// Nothing is deleted during a compaction, which would have to begin again.
   public func applyRetention(now: Timestamp, highWatermark: Offset) {
     let start = log.logStartOffset
-    log.applyRetention(now: now, highWatermark: min(highWatermark, log.syncedEnd.offset), into: &effects)
+    compaction.hasPutOffRetention = compaction.breakOff != nil
+    if !compaction.hasPutOffRetention {
+      log.applyRetention(now: now, highWatermark: min(highWatermark, log.syncedEnd.offset), into: &effects)
+    }
     log.takeCheckpoint(into: &effects)
+    // Only what is synced can be deleted, and with `flush=os` nobody else asks for that.
+    if effects.isEmpty { log.sync(into: &effects) }
     tail.rest()
     ask()
     if log.logStartOffset > start { owner?.logProgressed(nil) }
@@ -241,6 +248,9 @@ public final class PartitionLog {
 
   /// Roughly how many bytes would have to be read after a crash.
   public var bytesSinceCheckpoint: Int { log.state == .open ? log.bytesSinceCheckpoint : 0 }
+
+  /// True while a new manifest is on its way to the disk.
+  public var isCheckpointing: Bool { handoversCount > 0 && log.isCheckpointing }
 
   /// Takes a checkpoint if it is worth it.
   public func takeCheckpoint() {
@@ -377,6 +387,11 @@ public final class PartitionLog {
     let handover = self.handover ?? thread.beginHandover(of: self)
     self.handover = handover
     for effect in effects {
+      // Thousands of tiny segments make manifests far larger than the records that cause them.
+      if case .replaceManifest(_, let bytes) = effect {
+        handover.sizeInBytes += bytes.count
+        threads.gathering.value.waitingBytes += bytes.count
+      }
       if case .write = effect {
         handover.operations.append(DiskOperation(effect: effect, generation: log.generation, head: head, body: body))
       } else {

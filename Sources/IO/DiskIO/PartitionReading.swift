@@ -267,6 +267,9 @@ extension PartitionLog {
     log.check(behind: place, suspect: suspect, bytesMax: bytesMax)
   }
 
+  /// Checks of only the indexes, for the segments that begin in `offsets`.
+  public func indexChecks(in offsets: Range<Offset>) -> [SegmentCheck] { log.indexChecks(in: offsets) }
+
   /// Scrubs a part of the log on the reading thread, reading from the disk itself, and reports where to continue. Fails
   /// with `closed` if that part no longer belongs to the log. Wrong indexes are rebuilt.
   public func perform(
@@ -316,10 +319,13 @@ extension PartitionLog {
   }
 
   private func rebuildIndexes(of segment: SegmentID) {
-    guard let work = log.indexRebuild(ofSegment: segment) else { return }
+    // Every lookup that meets a wrong entry asks for this, and each time the whole segment would be read.
+    let (folder, key) = (threads.gathering.value, files.key(.records(segment)))
+    guard let work = log.indexRebuild(ofSegment: segment), folder.rebuilding.insert(key).inserted else { return }
     look { (storage) throws(LogFailure) in
       try work.perform(on: storage)
     } completion: { [weak self] result in
+      folder.rebuilding.remove(key)
       guard let self, case .open = log.state, case .success(let rebuilt) = result else { return }
       install(rebuilt)
     }

@@ -6,6 +6,7 @@ internal import Messages
 internal import Model
 public import Node
 internal import Observability
+internal import Partition
 internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
@@ -195,12 +196,18 @@ public final class BrokerNode: NodeService {
       lane.execute { [sizes] lane in
         lane.start()
         _ = lane.loop.schedule(every: LedSizes.interval) { sizes.note(lane.takeLedSizes()) }
-        _ = lane.loop.schedule(every: interval) {
-          let now = wallClock()
-          lane.applyRetention(now: now)
-          lane.forgetProducers(before: Timestamp(now.rawValue - expireAfter.milliseconds))
+        let retaining = Sweep(lane) { partition in
+          guard let highWatermark = partition.state.highWatermark else { return }
+          partition.log.applyRetention(now: wallClock(), highWatermark: highWatermark)
         }
-        _ = lane.loop.schedule(every: compaction) { [compactor] in lane.compact(by: compactor, now: wallClock()) }
+        _ = lane.loop.schedule(every: interval) {
+          retaining.begin(lane.places)
+          lane.forgetProducers(before: Timestamp(wallClock().rawValue - expireAfter.milliseconds))
+        }
+        let compacting = Sweep(lane) {
+          $0.log.compactIfDue(by: compactor, now: wallClock(), highWatermark: $0.state.knownWatermark)
+        }
+        _ = lane.loop.schedule(every: compaction) { compacting.begin(lane.compacted.sorted()) }
       }
     }
   }

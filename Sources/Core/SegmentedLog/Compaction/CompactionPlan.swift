@@ -23,6 +23,7 @@ public struct CompactionPlan: Sendable {
   let epochs: LeaderEpochHistory
   let producers: ProducerStates
   let rules: CompactionRules
+  let retentionAge: Duration?
   let segmentBytesMax: Int
   let indexBytesMax: Int
   let indexIntervalBytes: Int
@@ -39,7 +40,10 @@ public struct CompactionPlan: Sendable {
   var keysMax: Int { Int(clamping: dirtyEnd - dirtyStart) }
 
   /// Groups adjacent segments that can be merged into one without exceeding the size limits.
-  static func groups(_ parts: ArraySlice<Part>, bytesMax: Int, indexBytesMax: Int) -> [ArraySlice<Part>] {
+  ///
+  /// A segment expires with its newest record. So under retention by age, only those of a similar age are merged.
+  func groups(of parts: ArraySlice<Part>) -> [ArraySlice<Part>] {
+    let spanMax = retentionAge.map { $0.milliseconds / 4 } ?? .max
     var groups: [ArraySlice<Part>] = []
     var start = parts.startIndex
     var size = 0
@@ -48,8 +52,9 @@ public struct CompactionPlan: Sendable {
       let extent = parts[index].extent
       let indexBytes = max(extent.offsetIndexBytes, extent.timeIndexBytes)
       let isFull =
-        size + extent.end.position > bytesMax || indexSize + indexBytes > indexBytesMax
+        size + extent.end.position > segmentBytesMax || indexSize + indexBytes > indexBytesMax
         || extent.end.offset - parts[start].extent.base > Int64(Int32.max)
+        || parts[index].createdAt.rawValue &- parts[start].createdAt.rawValue > spanMax
       if isFull, index > start {
         groups.append(parts[start..<index])
         start = index
@@ -140,7 +145,7 @@ extension SegmentedLog {
     return CompactionPlan(
       parts: parts, logStartOffset: logStartOffset, dirtyStart: cleaned.cleanedEnd, dirtyEnd: end,
       tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers, rules: rules,
-      segmentBytesMax: configuration.segmentBytesMax,
+      retentionAge: configuration.retentionAge, segmentBytesMax: configuration.segmentBytesMax,
       indexBytesMax: configuration.indexBytesMax, indexIntervalBytes: configuration.indexIntervalBytes,
       lastCleaning: cleaned.lastCleaning, version: version, plannedAt: now)
   }

@@ -140,8 +140,7 @@ public struct LogCleaner<Storage: CompactionStorage> {
 
   private mutating func beginCleaning() -> Step {
     let end = plan.parts.partitioningIndex { $0.extent.base >= comparedEnd }
-    groups = CompactionPlan.groups(
-      plan.parts[..<end], bytesMax: plan.segmentBytesMax, indexBytesMax: plan.indexBytesMax)
+    groups = plan.groups(of: plan.parts[..<end])
     cleaning = BatchCleaning(
       plan, keys: keys, comparedEnd: comparedEnd, touchedEnd: touchedEnd, lasts: lasts, codecs: codecs)
     pass.end = comparedEnd

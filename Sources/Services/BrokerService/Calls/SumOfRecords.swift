@@ -39,12 +39,13 @@ struct SumOfRecords: Sendable {
   }
 
   /// Computes the checksum until the range, the log or the byte limit ends, or damage is found. The replica is then
-  /// reported as damaged.
+  /// reported as damaged. The indexes and the manifest that belong to these records are checked and mended too.
   func perform(on lanes: BrokerLanes) async -> NewswireV1.LogChecksum {
     var sum = RunningSum()
     var refusal: Refusal?
     do {
-      sum.reached(try await start(on: lanes))
+      let start = try await start(on: lanes)
+      sum.reached(start)
       while sum.end < range.upperBound, sum.bytes < bytesMax {
         let bytes = min(Self.pieceBytes, bytesMax - sum.bytes)
         guard let piece = try await piece(from: sum.end, bytesMax: bytes, on: lanes) else { break }
@@ -58,6 +59,7 @@ struct SumOfRecords: Sendable {
         }
         guard refusal == nil, sum.end > end else { break }
       }
+      if refusal == nil { try await checkFiles(in: start..<max(start, sum.end), on: lanes) }
     } catch {
       refusal = error as? Refusal ?? Refusal(.diskFailed, "\(error)")
     }
@@ -73,6 +75,12 @@ struct SumOfRecords: Sendable {
           answer.resume(returning: $0)
         }
       }
+    }
+  }
+
+  private func checkFiles(in offsets: Range<Offset>, on lanes: BrokerLanes) async throws {
+    try await lanes.on(place) { partition, completion in
+      partition.lane.scrubber.checkFiles(of: partition, in: offsets) { completion(.success(())) }
     }
   }
 

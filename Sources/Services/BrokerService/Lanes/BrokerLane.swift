@@ -41,7 +41,7 @@ final class BrokerLane {
   /// Replicas whose size or leader may have changed since sizes were last reported.
   private var resized: Set<TopicPartition> = []
   /// Replicas of compacted topics.
-  private var compacted: Set<TopicPartition> = []
+  private(set) var compacted: Set<TopicPartition> = []
   /// Replicas whose logs could not be opened, with the reason.
   private var failures: [TopicPartition: Refusal] = [:]
   /// Callbacks for when the broker begins to stop.
@@ -314,21 +314,6 @@ final class BrokerLane {
   func resignAll() {
     handovers.finishAll()
     for partition in replicas { partition.resign() }
-  }
-
-  /// Deletes segments that their topics' retention no longer keeps.
-  func applyRetention(now: Timestamp) {
-    for partition in partitions.values where partition.log.state == .open {
-      guard let highWatermark = partition.state.highWatermark else { continue }
-      partition.log.applyRetention(now: now, highWatermark: highWatermark)
-    }
-  }
-
-  /// Queues the logs that are due for compaction.
-  func compact(by compactor: Compactor, now: Timestamp) {
-    for partition in compacted.sorted().compactMap({ partitions[$0] }) where partition.log.state == .open {
-      partition.log.compactIfDue(by: compactor, now: now, highWatermark: partition.state.knownWatermark)
-    }
   }
 
   /// Forgets producers that have not written since `time`.

@@ -20,7 +20,7 @@ final class LocalPartition {
   /// The latest metadata: whether other replicas are in sync, and the leader epoch.
   private var hasOthersInSync = false
   private var assignedEpoch = LeaderEpoch.zero
-  private let lane: BrokerLane
+  let lane: BrokerLane
   private var effects: [PartitionEffect] = []
   /// A spare buffer that collects new effects while the current ones are performed.
   private var roomForEffects: [PartitionEffect] = []

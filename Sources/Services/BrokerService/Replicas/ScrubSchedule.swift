@@ -11,6 +11,11 @@ struct ScrubSchedule {
   private var waiting: [TopicPartition] = []
   /// The replica being scrubbed, and how far the pass has got.
   private(set) var current: (place: TopicPartition, behind: SegmentCheck.CheckedPlace?)?
+  /// The number of bytes that the current pass may still read; nil before its first read.
+  private var bytesLeft: Int?
+
+  /// True if the pass has read more than the log held when it began. It might never catch up with a log that grows.
+  var hasReadEnough: Bool { bytesLeft.map { $0 < 0 } ?? false }
 
   init(interval: Duration) { self.interval = interval }
 
@@ -20,7 +25,7 @@ struct ScrubSchedule {
     dropGone(places)
     if waiting.isEmpty { putInOrder(places, now) }
     guard let chosen = waiting.popLast() else { return nil }
-    current = (chosen, nil)
+    (current, bytesLeft) = ((chosen, nil), nil)
     return chosen
   }
 
@@ -41,21 +46,16 @@ struct ScrubSchedule {
     }
   }
 
-  /// Notes how far the current pass has got.
-  mutating func reached(_ place: SegmentCheck.CheckedPlace) { current?.behind = place }
+  /// Notes how far the current pass has got by reading `bytes` of a log that now has `logBytes`.
+  mutating func reached(_ place: SegmentCheck.CheckedPlace, reading bytes: Int, of logBytes: Int) {
+    current?.behind = place
+    bytesLeft = (bytesLeft ?? logBytes) - bytes
+  }
 
   /// Ends the current pass, because the replica has been read completely or cannot be read any further.
   mutating func passed(at now: Instant) {
     guard let current else { return }
     passes[current.place] = now
-    self.current = nil
-  }
-
-  /// Abandons the current pass, because the part being read no longer exists. The replica will be scrubbed from the
-  /// start.
-  mutating func lost() {
-    guard let current else { return }
-    waiting.append(current.place)
     self.current = nil
   }
 }

@@ -41,6 +41,8 @@ final class Scrubber {
   private static let pieceBytes = 1 << 20
   /// The maximum number of replicas without anything to read that are skipped in one go.
   private static let passedMax = 256
+  /// The maximum number of segments whose indexes are checked for one request.
+  private static let outOfTurnMax = 1000
   /// The pause after reading a small file.
   private static let filePause = Duration.milliseconds(1)
   /// The factor by which scrubbing slows down while the lane is being written to.
@@ -75,6 +77,7 @@ final class Scrubber {
         return goOn(after: idlePause)
       }
       if let partition = lane.replica(of: place), partition.problem == nil, partition.log.state.isLasting,
+        !schedule.hasReadEnough,
         let check = partition.log.check(
           behind: schedule.current?.behind, suspect: suspect, bytesMax: Self.pieceBytes)
       {
@@ -89,22 +92,52 @@ final class Scrubber {
 
   /// Ends the pass over a replica by checking its manifest.
   private func finish(_ partition: LocalPartition) {
-    let place = partition.place
     partition.log.letGoOfFiles()
-    partition.log.checkManifest { [weak self] result in
+    checkManifest(of: partition) { [weak self] isChecked in
       guard let self, !isStopped else { return }
-      if case .success(let isSound) = result {
-        note(place) { run in
-          run.endedAt = wallClock()
-          if !isSound { run.mendedCount += 1 }
-        }
-        if !isSound { lane.logger.warning("manifest had rotted and is written anew", ["partition": "\(place)"]) }
-      }
-      // The next start would not be able to read it either.
-      if case .failure(let failure) = result, !failure.isPassing { _ = partition.refusal(failure) }
+      if isChecked { note(partition.place) { $0.endedAt = wallClock() } }
       passed()
       goOn(after: Self.filePause)
     }
+  }
+
+  private func checkManifest(of partition: LocalPartition, completion: @escaping (_ isChecked: Bool) -> Void) {
+    partition.log.checkManifest { [weak self] result in
+      guard let self, !isStopped else { return completion(false) }
+      switch result {
+      case .success(true): break
+      case .success(false):
+        note(partition.place) { $0.mendedCount += 1 }
+        lane.logger.warning("manifest had rotted and is written anew", ["partition": "\(partition.place)"])
+      case .failure(let failure):
+        // The next start would not be able to read it either.
+        if !failure.isPassing { _ = partition.refusal(failure) }
+        return completion(false)
+      }
+      completion(true)
+    }
+  }
+
+  /// Checks and mends, out of turn, the indexes of the segments that begin in `offsets`, and with the first of them the
+  /// manifest.
+  func checkFiles(of partition: LocalPartition, in offsets: Range<Offset>, completion: @escaping () -> Void) {
+    let checks = partition.log.indexChecks(in: offsets).prefix(Self.outOfTurnMax)
+    let hasManifest = offsets.lowerBound <= partition.log.logStartOffset
+    var left = checks.count + (hasManifest ? 1 : 0)
+    guard left > 0 else { return completion() }
+    func checked() {
+      left -= 1
+      guard left == 0 else { return }
+      partition.log.letGoOfFiles()
+      completion()
+    }
+    for check in checks {
+      partition.log.perform(check) { [weak self] result in
+        if case .success(let outcome) = result, self?.isStopped == false { self?.noteIndexes(outcome, partition.place) }
+        checked()
+      }
+    }
+    if hasManifest { checkManifest(of: partition) { _ in checked() } }
   }
 
   /// The progress for a replica; nil if it has not been scrubbed yet.
@@ -130,10 +163,10 @@ final class Scrubber {
         let bytes = outcome.reached.position.position - check.start.position.position
         lane.metrics.scrubbedBytes.add(bytes)
         if let place = schedule.current?.place { took(bytes, outcome, place) }
-        schedule.reached(outcome.reached)
+        schedule.reached(outcome.reached, reading: bytes, of: partition?.log.sizeInBytes ?? 0)
         goOn(after: pause(afterReading: bytes))
       case .failure(let failure):
-        if let partition { failed(failure, check, partition) } else { schedule.lost() }
+        if let partition { failed(failure, check, partition) } else { passed() }
         goOn(after: .seconds(1))
       }
     }
@@ -150,9 +183,13 @@ final class Scrubber {
     note(place) { run in
       if schedule.current?.behind == nil { run.startedAt = wallClock() }
       run.readBytes += bytes
-      if outcome.indexes == .damaged { run.mendedCount += 1 }
     }
+    noteIndexes(outcome, place)
+  }
+
+  private func noteIndexes(_ outcome: SegmentCheck.Outcome, _ place: TopicPartition) {
     guard outcome.indexes == .damaged else { return }
+    note(place) { $0.mendedCount += 1 }
     lane.logger.warning(
       "indexes had rotted and are made anew",
       ["partition": "\(place)", "segment": "\(outcome.reached.position.segment)"])
@@ -165,8 +202,8 @@ final class Scrubber {
       return
     }
     suspect = nil
-    if case .closed = failure { return schedule.lost() }
-    guard !failure.isPassing else { return }
+    // A part that is no longer in the log is passed over by the next check.
+    guard !failure.isPassing, failure != .closed else { return }
     _ = partition.refusal(failure)
     passed()
   }

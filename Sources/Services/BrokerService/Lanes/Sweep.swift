@@ -1,0 +1,52 @@
+internal import DiskIO
+internal import Model
+internal import Runtime
+internal import SegmentedLog
+
+/// Does periodic work on a lane's replicas, a few at a time. Belongs to the lane's loop.
+///
+/// Logs that were written together expire together. Handed to the disk at once, the work of thousands would form one
+/// group, and no write would be acknowledged until it is done.
+final class Sweep {
+  /// A step visits this many replicas at most, and ends when this many of them keep the disk busy.
+  private static let step = (visits: 1000, busy: 32)
+  /// How long the next step waits for the disk. It may hang, and the next logs may be on another one.
+  private static let patience = Duration.seconds(1)
+
+  private unowned let lane: BrokerLane
+  private let visit: (LocalPartition) -> Void
+  private var waiting: ArraySlice<TopicPartition> = []
+
+  /// Creates a sweep that calls `visit` for replicas whose logs are open.
+  init(_ lane: BrokerLane, visit: @escaping (LocalPartition) -> Void) {
+    self.lane = lane
+    self.visit = visit
+  }
+
+  /// Begins a round, unless the last one is still under way.
+  func begin(_ places: some Collection<TopicPartition>) {
+    guard waiting.isEmpty else { return }
+    waiting = ArraySlice(places)
+    takeStep()
+  }
+
+  private func takeStep() {
+    var (visits, busy) = (0, [PartitionLog]())
+    while visits < Self.step.visits, busy.count < Self.step.busy, let place = waiting.popFirst() {
+      visits += 1
+      guard let partition = lane.replica(of: place), partition.log.state == .open else { continue }
+      visit(partition)
+      if partition.log.isCheckpointing { busy.append(partition.log) }
+    }
+    guard !waiting.isEmpty else { return waiting = [] }
+    wait(for: busy, until: lane.loop.now + Self.patience)
+  }
+
+  private func wait(for busy: [PartitionLog], until end: Instant) {
+    _ = lane.loop.schedule(after: .milliseconds(5)) { [weak self] in
+      guard let self else { return }
+      let busy = busy.filter(\.isCheckpointing)
+      if busy.isEmpty || lane.loop.now >= end { takeStep() } else { wait(for: busy, until: end) }
+    }
+  }
+}

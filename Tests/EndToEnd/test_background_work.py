@@ -1,0 +1,112 @@
+"""Retention, compaction and scrubbing get their turns on a broker with one loop, and leave writers theirs."""
+
+import os
+import uuid
+from pathlib import Path
+
+import grpc
+import pytest
+from test_bombs import MIB, peak_bytes
+
+from Harness import kafka
+from Harness.cluster import Cluster, until
+from Harness.stubs import broker, types
+
+SETTINGS = {
+    "NEWSWIRE_LOOPS": "1",
+    "NEWSWIRE_RETENTION_CHECK_INTERVAL": "1s",
+    "NEWSWIRE_COMPACTION_CHECK_INTERVAL": "100ms",
+    "NEWSWIRE_COMPACTION_BYTES_PER_SECOND": "4MiB",
+}
+
+
+@pytest.fixture
+def cluster(tmp_path, request):
+    with Cluster(tmp_path, environment={**SETTINGS, **getattr(request, "param", {})}) as running:
+        yield running
+
+
+def write(cluster, topic, records, partition=0):
+    request = broker.ProduceRequest(topic=topic, partition=partition, records=records)
+    return cluster.broker().Produce(request, timeout=30).partitions[0]
+
+
+def log(cluster, topic, partition=0):
+    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic, partitions=[partition])])
+    return cluster.broker().DescribeLogs(request, timeout=10).logs[0]
+
+
+def test_writes_go_on_while_thousands_of_partitions_expire(cluster):
+    count = 2000
+    cluster.create_topic("expiring", count)
+    cluster.create_topic("live")
+    requests = (broker.ProduceRequest(topic="expiring", partition=n, records=[types.Record(value=b"v")]) for n in range(count))
+    assert not any(answer.HasField("error") for answer in cluster.broker().ProduceStream(requests, timeout=60))
+    assert cluster.run("topics", "alter", "expiring", "-c", "retention.ms=1").returncode == 0
+    first_page = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic="expiring")], page_size=1000)
+    seen = set()
+
+    def has_expired():
+        write(cluster, "live", [types.Record(value=b"v")])
+        seen.add(sum(log.size_bytes == 0 for log in cluster.broker().DescribeLogs(first_page, timeout=30).logs))
+        return 1000 in seen
+
+    until("all have expired", has_expired, 120)
+    assert seen - {0, 1000}, "no write was acknowledged between the first partition and the last"
+
+
+def test_a_compaction_ends_although_retention_deletes_a_segment_every_second(cluster):
+    rules = {"cleanup.policy": "compact,delete", "segment.bytes": "1048576", "retention.bytes": str(12 * MIB)}
+    cluster.create_topic("both", **rules, **{"min.cleanable.dirty.ratio": "1", "min.compaction.lag.ms": "3600000"})
+
+    def write_on():
+        write(cluster, "both", [types.Record(key=os.urandom(8), value=bytes(1000)) for _ in range(500)])
+        return log(cluster, "both")
+
+    until("the log is full", lambda: write_on().log_start_offset > 0)
+    assert cluster.run("topics", "alter", "both", "-c", "min.compaction.lag.ms=0", "-c", "min.cleanable.dirty.ratio=0").returncode == 0
+    start = until("a whole pass", lambda: (now := write_on()).compaction.run.passes and now).log_start_offset
+    until("retention has its turn", lambda: write_on().log_start_offset > start)
+
+
+@pytest.mark.parametrize("cluster", [{"NEWSWIRE_SCRUB_INTERVAL": "1s", "NEWSWIRE_SCRUB_BYTES_PER_SECOND": "32MiB"}], indirect=True)
+def test_a_log_that_grows_faster_than_it_is_scrubbed_does_not_hold_up_the_others(cluster):
+    cluster.create_topic("busy", 2)
+    write(cluster, "busy", [types.Record(value=b"v")], partition=1)
+    passes = set()
+
+    def has_passed_again():
+        write(cluster, "busy", [types.Record(value=bytes(900_000))])
+        if log(cluster, "busy").scrub.read_bytes > 0 or passes:
+            passes.add(log(cluster, "busy", 1).scrub.ended_ms)
+        return len(passes) > 1
+
+    until("the quiet partition is scrubbed", has_passed_again, 60)
+
+
+@pytest.mark.parametrize("kind", ["*.index", "*.timeindex", "manifest"])
+def test_verify_mends_indexes_and_manifests(cluster, kind):
+    topic = uuid.UUID(bytes=cluster.create_topic("rotting", **{"segment.bytes": "100000"}).topic_id)
+    for _ in range(25):
+        write(cluster, "rotting", [types.Record(value=os.urandom(10_000))])
+    file = min(Path(cluster.data).rglob(f"{topic}-0/{kind}"))
+    whole = file.read_bytes()
+    with open(file, "r+b") as opened:
+        os.pwrite(opened.fileno(), bytes([whole[9] ^ 1]), 9)
+    rotten = file.read_bytes()
+    assert cluster.run("partitions", "verify", "rotting").returncode == 0
+    assert log(cluster, "rotting").scrub.mended_count == 1
+    until("it is written anew", lambda: file.read_bytes() != rotten)
+    assert cluster.run("partitions", "verify", "rotting").returncode == 0
+    assert log(cluster, "rotting").scrub.mended_count == 1
+
+
+def test_a_request_that_fills_thousands_of_tiny_segments_takes_bounded_memory(cluster):
+    cluster.create_topic("tiny", **{"segment.bytes": "1024", "retention.ms": "-1"})
+    request = broker.ProduceRequest(topic="tiny", partition=0, batches=kafka.encode([kafka.Record(bytes(900))]) * 4000)
+    with pytest.raises(grpc.RpcError, match="the disk is behind"):
+        cluster.broker().Produce(request, timeout=60)
+    assert peak_bytes(cluster.pid("broker-1")) < 300 * MIB
+    until("the disk has caught up", lambda: (now := log(cluster, "tiny")).synced_offset == now.log_end_offset, 60)
+    end = log(cluster, "tiny").log_end_offset
+    assert write(cluster, "tiny", [types.Record(value=b"v")]).base_offset == end
