@@ -35,7 +35,9 @@ def test_a_report_has_settings_machine_costs_and_what_happened_when(newswire, cl
     assert result["client_cpu_seconds"] > 0
     assert result["latency_corrected_by"] is None
     width = result["over_time"][1]["second"] if len(result["over_time"]) > 1 else 0.05
-    assert round(sum(part["records_per_second"] for part in result["over_time"]) * width) == 20_000
+    *whole, last = (part["records_per_second"] * width for part in result["over_time"])
+    # The last interval is shorter than the others.
+    assert last / 4 - 1 <= 20_000 - sum(whole) <= last + 1
 
 
 def test_latencies_at_a_steady_rate_count_from_when_records_were_due(newswire):
@@ -74,6 +76,30 @@ def test_reading_and_the_whole_way_are_measured(newswire):
     assert result["records"] >= 5000 and "latency_ms" not in result
     result = report(newswire, "end-to-end", "--records", 500, "--rate", 1000)["results"][0]
     assert result["latency_ms"]["count"] == result["records"] == 500
+
+
+def test_a_time_limit_bounds_the_warm_up_too(newswire):
+    for words in (("produce", "--one-at-a-time"), ("calls",), ("latency",), ("end-to-end",)):
+        assert report(newswire, *words, "--records", 10**10, "--seconds", 1)["results"][0]["seconds"] < 10
+
+
+def test_records_of_other_writers_are_not_measured_and_a_topic_is_reported_as_it_is(newswire, begin):
+    assert newswire("topics", "create", "shared-bench", "--partitions", 2)[0] == 0
+    other = begin("bench", "produce", "--topic", "shared-bench", "--rate", 5000, "--seconds", 3)
+    found = report(newswire, "end-to-end", "--topic", "shared-bench", "--records", 1000, "--rate", 1000)
+    assert other.wait(20) == 0
+    result = found["results"][0]
+    assert result["latency_ms"]["count"] == 1000 and result["latency_ms"]["min"] > 0 and result["seconds"] > 0.9
+    assert found["settings"]["partitions"] == 2
+
+
+def test_what_would_spoil_a_measurement_is_refused_before_it(newswire, tmp_path):
+    long = ("bench", "latency", "--records", 10**6)
+    status, _, complaint = newswire(*long, "--broker-pid", 2**31 - 1)
+    assert status == 2 and "there is no process" in complaint
+    status, _, complaint = newswire(*long, "--compare", tmp_path / "missing.json")
+    assert status == 1 and "missing.json" in complaint
+    assert newswire("bench", "end-to-end", "--producers", 64)[0] == 2
 
 
 def test_a_rate_and_waiting_contradict_each_other(newswire):

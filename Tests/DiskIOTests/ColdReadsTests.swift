@@ -51,6 +51,21 @@ struct ColdReadsTests {
     #expect((left.last?.upperBound ?? 0) > 85 * Self.megabyte)
   }
 
+  @Test("a reader that takes hundreds of files in turn leaves none of them behind")
+  func manyFiles() {
+    var reads = ColdReads()
+    var left: Set<UInt32> = []
+    for start in stride(from: 0, to: 13 * Self.megabyte, by: Self.megabyte) {
+      for log in 0..<300 as Range<UInt32> {
+        let key = FileCache.Key(log: log, file: file.file)
+        if reads.note(key, start..<start + Self.megabyte, isCold: true, isInMemory: { _ in false }) != nil {
+          left.insert(log)
+        }
+      }
+    }
+    #expect(left.count == 300)
+  }
+
   @Test("readers of different files have nothing to do with each other")
   func files() {
     var reads = ColdReads()

@@ -65,7 +65,7 @@ struct LogTailTests {
       offset = found.next
       steps.append(offset.rawValue)
     }
-    #expect(steps == [6, 8])
+    #expect(steps == [4, 8])
     try await log.close()
   }
 
@@ -90,23 +90,23 @@ struct LogTailTests {
     try await log.close()
   }
 
-  @Test("many logs keep a bounded amount")
-  func bound() async throws {
+  @Test("many logs keep a bounded amount, which is enough for all whose batches are small", arguments: [100, 16_000])
+  func bound(bytes: Int) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
     var kept = 0
     var logs: [TestLog] = []
-    for index in 0..<300 {
+    for index in 0..<1100 {
       let log = try await bench.open(folder, Int32(index))
       logs.append(log)
       #expect(try await read(log, Offset(0)) == nil)
-      _ = try await log.append([batch(1)], sync: .never)
+      _ = try await log.append([batch(1, bytes: bytes)], sync: .never)
       let found = try #require(try await read(log, Offset(0)))
-      #expect(try found.bytes == stamped(batch(1), 0))
+      #expect(try found.bytes == stamped(batch(1, bytes: bytes), 0))
       if found.isInMemory { kept += 1 }
     }
-    #expect(kept == 256 && logs.count == 300)
+    #expect(bytes == 100 ? kept == logs.count : (256..<1044).contains(kept))
   }
 
   @Test("whatever is appended, cut off and deleted, memory and file say the same", arguments: 0..<8)

@@ -1,3 +1,4 @@
+import Bytes
 import CFaultyDisk
 import DiskIO
 import Foundation
@@ -129,6 +130,27 @@ struct ManyLogsTests {
       #expect(try !log.get().report.wasClean)
       #expect(try log.get().logEndOffset == Offset(2))
     }
+  }
+
+  @Test("the first writes to hundreds of logs after a start share their syncs")
+  func firstWrites() async throws {
+    let bench = try await killed()
+    defer { bench.stop() }
+    let wanted = (0..<Self.logsCount).map { (Workbench.partition($0), LogConfiguration()) }
+    let opened = try bench.folder().open(wanted, now: wallClock()).map { try $0.get() }
+    let content = ByteSlice(try batch(2))
+    let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
+    let logs = try await bench.on {
+      try opened.map { opened in
+        let log = PartitionLog(opened, on: bench.thread)
+        try log.append(content, leaderEpoch: LeaderEpoch(0), sync: .immediately, now: wallClock())
+        return TestLog(LoopBound(log, on: bench.loop))
+      }
+    }
+    while try await !logs[0].get({ $0.waitingBytes == 0 }) { try await Task.sleep(for: .milliseconds(5)) }
+    syncs.end()
+    #expect(syncs.seenCount > 0 && syncs.seenCount < 20)
+    for log in logs { #expect(try await log.get { $0.syncedEndOffset } == Offset(4)) }
   }
 
   @Test("when the sync of the whole disk fails at a start, each log is made durable for itself")

@@ -110,3 +110,19 @@ def test_a_request_that_fills_thousands_of_tiny_segments_takes_bounded_memory(cl
     until("the disk has caught up", lambda: (now := log(cluster, "tiny")).synced_offset == now.log_end_offset, 60)
     end = log(cluster, "tiny").log_end_offset
     assert write(cluster, "tiny", [types.Record(value=b"v")]).base_offset == end
+
+
+def test_the_files_of_idle_partitions_are_closed_again_after_they_have_been_read(cluster):
+    cluster.create_topic("resting", 50, **{"segment.bytes": "1024"})
+    for partition in list(range(50)) * 3:
+        write(cluster, "resting", [types.Record(value=bytes(900))], partition)
+    descriptors = Path(f"/proc/{cluster.pid('broker-1')}/fd")
+
+    def open_segments():
+        return sum(os.path.realpath(link).endswith((".log", "index")) for link in descriptors.iterdir())
+
+    until("the partitions rest", lambda: open_segments() == 0)
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="resting")], until_end=True)
+    assert sum(len(answer.records) for answer in cluster.broker().Consume(request, timeout=30)) == 150
+    assert open_segments() > 0
+    until("they rest again", lambda: open_segments() == 0)

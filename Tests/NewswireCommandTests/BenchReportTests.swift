@@ -16,8 +16,8 @@ struct BenchReportTests {
 
   private func result(seconds: Double = 1, brokers: Double? = 1, latency: Int64 = 1_000_000) -> BenchResult {
     var timeline = Timeline(began: Instant(0))
-    timeline.at(Instant(0)) {
-      $0.records = 1000
+    timeline.at(Instant(0) + .milliseconds(25)) {
+      $0.records = 500
       $0.latency.add(latency)
     }
     return BenchResult(

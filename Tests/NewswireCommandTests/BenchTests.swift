@@ -46,6 +46,9 @@ struct BenchTests {
   func processorTimes() {
     #expect(ProcessCosts.seconds(of: getpid()) != nil)
     #expect(ProcessCosts.seconds(of: Int32.max) == nil)
+    let costs = ProcessCosts(servers: [getpid(), .max].map { .init(name: "\($0)", process: $0, isBroker: true) })
+    #expect(costs.since(costs.read()).brokers != nil)
+    #expect(costs.since(.init(client: 0, servers: [0, 7])).brokers == nil, "a broker has ended meanwhile")
   }
 
   @Test("values differ from record to record, and are the same in every run")

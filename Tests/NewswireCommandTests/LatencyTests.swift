@@ -98,6 +98,13 @@ struct TimelineTests {
     #expect(timeline.latency.count == 3)
   }
 
+  @Test("the last interval lasts until its latest result")
+  func last() {
+    var timeline = Timeline(began: Instant(0))
+    for milliseconds in [10, 75] { timeline.at(Instant(0) + .milliseconds(milliseconds)) { $0.records += 1 } }
+    #expect([timeline.seconds(of: 0), timeline.seconds(of: 1)] == [0.05, 0.025])
+  }
+
   @Test("a long measurement has no more intervals than a short one, only longer ones")
   func halving() {
     var timeline = Timeline(began: Instant(0))

@@ -303,18 +303,17 @@ struct HTTP2SessionTests {
     #expect(kept.bytes > 30_000)
   }
 
-  @Test("the budget of the process refuses large messages when it is used up, and is given back")
+  @Test("large messages count towards the budget of the process while they are held")
   func budget() throws {
-    let before = MemoryBudget.received.heldBytes
     let pair = SessionPair()
     let (stream, _) = try pair.open()
     pair.server.onRequest = nil
     stream.send([UInt8](repeating: 1, count: 100_000))
     pair.pump()
-    var storage: ByteStorage? = MessageMemory.shared.storage(for: 50_000)
-    MessageMemory.shared.charge(storage!, 50_000)
-    #expect(MemoryBudget.received.heldBytes >= before)
-    storage = nil
+    let storage = MessageMemory.shared.storage(for: 50_000)
+    MessageMemory.shared.charge(storage, 50_000)
+    // Other tests use the same budget meanwhile.
+    withExtendedLifetime(storage) { #expect(MemoryBudget.received.heldBytes >= 150_000) }
     #expect(pair.server.requests[0].handler.messages.first?.count == 100_000)
   }
 }

@@ -71,7 +71,7 @@ log:
 limits:
   # The maximum number of open connections; further ones are closed immediately.
   # connections: 10000
-  # The maximum size of all requests held in memory. Beyond it, callers are slowed down.
+  # The maximum size of all requests held in memory. Beyond it, large ones are refused for a while.
   # received-bytes: 128MiB
 
 shutdown:

@@ -24,11 +24,18 @@ struct RecentBatches: Hashable, Sendable {
   /// Adds a batch; batches must be added in offset order.
   mutating func append(offset: Offset, position: Int) {
     entries.append(Entry(offset: offset.rawValue, bits: UInt32(position)))
-    if entries.count - thinned >= Self.exactMax { thin() }
+    if entries.count - thinned >= Self.exactMax { thin(upTo: thinned + Self.exactMax / 2, spacing: Self.spacing) }
   }
 
-  private mutating func thin() {
-    let thinEnd = thinned + Self.exactMax / 2
+  /// Keeps only what readers of large pieces need, and the last batch, and frees the memory of the rest.
+  mutating func rest() {
+    guard entries.count > 2 else { return }
+    thinned = 0
+    thin(upTo: entries.count - 1, spacing: 4 * Self.spacing)
+    entries = entries.map(\.self)
+  }
+
+  private mutating func thin(upTo thinEnd: Int, spacing: Int) {
     var kept = thinned
     for index in thinned..<thinEnd {
       if kept > 0 {
@@ -36,7 +43,7 @@ struct RecentBatches: Hashable, Sendable {
         let next = entries[index + 1]
         // Dropping this entry must leave only a short gap between its neighbors, within one segment.
         let isFirstOfSegment = entries[index].position == 0
-        if !isFirstOfSegment, next.position > before.position, next.position - before.position <= Self.spacing {
+        if !isFirstOfSegment, next.position > before.position, next.position - before.position <= spacing {
           entries[kept - 1].bits |= 0x8000_0000
           continue
         }

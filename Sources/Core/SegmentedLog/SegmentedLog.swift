@@ -238,6 +238,9 @@ public struct SegmentedLog: Sendable {
     state = .closed
   }
 
+  /// Frees memory that only a busy log needs.
+  public mutating func rest() { recent.rest() }
+
   // MARK: - Segments
 
   /// The approximate number of bytes that recovery would read after a crash.

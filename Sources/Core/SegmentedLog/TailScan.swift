@@ -170,12 +170,33 @@ struct TailScan {
       return try hasUnwrittenSector(from: place, to: place.position + 1, &scanner)
     }
     guard place.position + RecordBatchHeader.uncountedBytes + length == end,
+      try hasZerosOfItsOwn(from: place.position + RecordBatchHeader.byteCount, to: end, &scanner),
       let flipped = CRC32C.flippedByte(among: end - checkedFrom, difference: found ^ stated).map({ checkedFrom + $0 })
     else { return true }
     // A sector that held a single set bit may have been lost, too.
     return try scanner.withBytes(at: flipped, count: Self.sectorEnd(of: flipped) - flipped) {
       $0.allSatisfy { $0 == 0 }
     }
+  }
+
+  /// True if zeros like those of a torn write are followed by other bytes in their sector, which no torn write leaves.
+  private func hasZerosOfItsOwn<Storage>(
+    from start: Int, to end: Int, _ scanner: inout SegmentScanner<Storage>
+  ) throws(LogFailure) -> Bool {
+    var position = start
+    while position < end {
+      let count = Self.sectorEnd(of: position) - position
+      let hasThem = try scanner.withBytes(at: position, count: count) { bytes in
+        var zeros = 0
+        return bytes.contains { byte in
+          defer { zeros = byte == 0 ? zeros + 1 : 0 }
+          return byte != 0 && zeros >= Self.tornBytesMin
+        }
+      }
+      if hasThem { return true }
+      position += count
+    }
+    return false
   }
 
   private static func sectorEnd(of position: Int) -> Int { (position / sectorBytes + 1) * sectorBytes }

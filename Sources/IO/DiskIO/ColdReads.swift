@@ -4,7 +4,6 @@
 /// displace data that is read more often. Belongs to one loop and disk folder.
 struct ColdReads {
   private struct Run {
-    let file: FileCache.Key
     /// The end of the last read.
     var end: Int
     /// The end of the last read that had to go to the disk.
@@ -24,21 +23,30 @@ struct ColdReads {
   private static let warmBytes = 8 << 20
   /// Beyond the reach of the system's read-ahead.
   static let farAheadBytes = 16 << 20
-  private static let runsMax = 64
+  private static let runsPerFileMax = 8
+  private static let filesMax = 10_000
 
-  private var runs: [Run] = []
+  private var runs: [FileCache.Key: [Run]] = [:]
 
   /// Notes a read of `range`, and returns the range to evict, if any. `isCold` means that it was not in memory.
   /// `isInMemory` tells whether another position in the file is.
   mutating func note(
     _ file: FileCache.Key, _ range: Range<Int>, isCold: Bool, isInMemory: (Int) -> Bool
   ) -> Range<Int>? {
-    guard isCold || !runs.isEmpty else { return nil }
-    guard let index = runs.firstIndex(where: { $0.file == file && Self.goesOn($0, range) }) else {
+    guard isCold || runs[file] != nil else { return nil }
+    // Most of these readers are long gone. The others begin new runs.
+    if runs.count > Self.filesMax { runs = [:] }
+    defer { if runs[file]?.isEmpty == true { runs[file] = nil } }
+    return Self.note(range, in: &runs[file, default: []], isCold: isCold, isInMemory: isInMemory)
+  }
+
+  private static func note(
+    _ range: Range<Int>, in runs: inout [Run], isCold: Bool, isInMemory: (Int) -> Bool
+  ) -> Range<Int>? {
+    guard let index = runs.firstIndex(where: { goesOn($0, range) }) else {
       guard isCold else { return nil }
-      if runs.count == Self.runsMax { runs.removeFirst() }
-      runs.append(
-        Run(file: file, end: range.upperBound, coldEnd: range.upperBound, givenUpEnd: range.lowerBound))
+      if runs.count == runsPerFileMax { runs.removeFirst() }
+      runs.append(Run(end: range.upperBound, coldEnd: range.upperBound, givenUpEnd: range.lowerBound))
       return nil
     }
     var isCold = isCold

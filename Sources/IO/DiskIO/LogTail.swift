@@ -9,7 +9,8 @@ internal import Synchronization
 struct LogTail {
   /// Larger batches are left to the page cache: copying them costs more than reading them from there.
   private static let batchBytesMax = 16 << 10
-  private static let chunkBytes = 64 << 10
+  /// Chunks grow with the traffic, so that the memory is enough for thousands of quiet logs.
+  private static let chunkBytes = (2 << 10)...(64 << 10)
 
   /// Consecutive batches of one segment.
   private struct Chunk {
@@ -69,12 +70,13 @@ struct LogTail {
       self.layout = layout
     }
     if let last = chunks.last, last.segment == place.segment, last.position + last.count == place.position,
-      last.count + count <= Self.chunkBytes
+      last.count + count <= last.storage.capacity
     {
       return true
     }
     if chunks.count > 1 { chunks.removeFirst() }
-    guard let storage = memory.take(Self.chunkBytes) else { return false }
+    let wanted = min(max(4 * count, 2 * (chunks.last?.storage.capacity ?? 0)), Self.chunkBytes.upperBound, memory.share)
+    guard let storage = memory.take(max(wanted, count, Self.chunkBytes.lowerBound)) else { return false }
     chunks.append(Chunk(storage: storage, segment: place.segment, position: place.position))
     return true
   }
@@ -106,6 +108,9 @@ final class TailMemory: Sendable {
   private static let bytesMax = 16 << 20
 
   private let used = Atomic<Int>(0)
+
+  /// What one log should take at most. It shrinks as more logs want some.
+  var share: Int { (Self.bytesMax - used.load(ordering: .relaxed)) / 128 }
 
   /// Allocates `count` bytes. Returns nil if too much is in use.
   func take(_ count: Int) -> ByteStorage? {

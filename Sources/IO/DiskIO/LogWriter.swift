@@ -25,6 +25,8 @@ struct WriterStop {
     case files(LogPosition)
     /// Replace the manifest.
     case manifest(Checkpoint, [UInt8])
+    /// Sync a file that has been truncated. After a start, the first write to every log begins with that.
+    case cut(LogFile, FileReference)
   }
 
   let matter: Matter
@@ -38,6 +40,7 @@ struct WriterStop {
     switch matter {
     case .files: 3
     case .manifest: 2
+    case .cut: 1
     }
   }
 }
@@ -45,7 +48,7 @@ struct WriterStop {
 /// Performs the effects of one log, in order, up to the first failure. Belongs to one thread at a time.
 ///
 /// Writes to the end of a segment are collected and written together. A plain sync is put off until the group ends. At
-/// a checkpoint the writer pauses, so that the checkpoints of many logs can be made durable together.
+/// a checkpoint or a truncation the writer pauses, so that those of many logs can be made durable together.
 final class LogWriter: @unchecked Sendable {
   let files: PartitionFiles
   /// The buffer for large writes that bypass the page cache; nil if writes should be cached.
@@ -185,6 +188,11 @@ final class LogWriter: @unchecked Sendable {
         try SystemCalls.replace(LogFile.manifest.name, in: self.files.path, with: bytes)
         return .checkpointed(checkpoint)
       }
+    case .cut(let file, let reference):
+      attempt(passed.generation) { () throws(LogFailure) in
+        try SystemCalls.syncData(reference, name: self.files.path(file))
+        return nil
+      }
     }
     goOn()
   }
@@ -233,6 +241,7 @@ final class LogWriter: @unchecked Sendable {
         try whole.get()
         return .checkpointed(checkpoint)
       }
+    case .cut: if case .failure(let failure) = whole { fail(failure, passed.generation) }
     }
     goOn()
   }
@@ -355,7 +364,7 @@ final class LogWriter: @unchecked Sendable {
       files.forget(file)
     case .truncate(let file, let size):
       if case .records(let segment) = file { try forget(segment) }
-      try truncate(file, size)
+      stopBefore(.cut(file, try truncate(file, size)), operation.generation)
     case .giveReserve: files.reserve.give()
     case .removeSegments(let segments):
       for segment in segments { try forget(segment) }
@@ -369,13 +378,13 @@ final class LogWriter: @unchecked Sendable {
     try files.journals.forget(JournalPlace(partition: files.partition, segment: segment))
   }
 
-  private func truncate(_ file: LogFile, _ size: Int) throws(LogFailure) {
+  private func truncate(_ file: LogFile, _ size: Int) throws(LogFailure) -> FileReference {
     let path = files.path(file)
     let reference = try SystemCalls.size(path) == nil ? files.create(file) : files.open(file)
     try reference.withDescriptor { (descriptor) throws(LogFailure) in
       try SystemCalls.cut(descriptor, to: size, file: path)
-      try SystemCalls.syncData(descriptor, file: path)
     }
+    return reference
   }
 
   private func remove(_ segments: [SegmentID]) throws(LogFailure) {

@@ -115,6 +115,8 @@ public final class PartitionLog {
   public var state: SegmentedLog.State { log.state }
   /// The size of the batches and manifests, in this log and others in its folder, that are not on disk yet.
   public var waitingBytes: Int { threads.gathering.value.waitingBytes }
+  /// What a batch adds to `waitingBytes`. A small one takes far more memory than its own size.
+  public static func waitingBytes(of batch: ByteSlice) -> Int { max(batch.count, 1 << 10) }
   /// The limit for `waitingBytes`. Further appends are refused.
   public var waitingBytesMax: Int { thread.waitingBytesMax }
   /// The size of all batches.
@@ -175,9 +177,9 @@ public final class PartitionLog {
     let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &effects)
     RecordBatchStamp.stamp(bytes, baseOffset: place.offset, leaderEpoch: leaderEpoch)
     tail.append(UnsafeRawBufferPointer(bytes), body, at: place, layout: log.layout)
-    threads.gathering.value.waitingBytes += batch.count
+    threads.gathering.value.waitingBytes += Self.waitingBytes(of: batch)
     ask(head: head, body: body)
-    handover?.sizeInBytes += batch.count
+    handover?.sizeInBytes += Self.waitingBytes(of: batch)
     if sync == .soon, !isSyncComing {
       isSyncComing = true
       threads.syncSoon(self)
@@ -406,16 +408,17 @@ public final class PartitionLog {
     files.forget(log.segmentFacts.map(\.id))
   }
 
-  /// Frees memory kept for future appends. Call it when the log has been idle for a while.
+  /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while.
   public func rest() {
     if effects.isEmpty { effects = [] }
     if writtenWaiters.isEmpty { writtenWaiters = [] }
     if syncedWaiters.isEmpty { syncedWaiters = [] }
     tail.letGo()
+    log.rest()
     // The writer must stay while the disk may still report a failure.
     guard handoversCount == 0, writer?.isAtRest ?? true else { return }
     writer = nil
-    for file in LogFile.segment(log.end.segment) { files.forget(file) }
+    letGoOfFiles()
   }
 
   /// Readies this tick's handover for the writing thread.

@@ -279,7 +279,10 @@ extension PartitionLog {
       try check.perform(on: DiskReading(files: files, memory: AlignedMemory()))
     } completion: { [weak self] result in
       if case .success(let outcome) = result {
-        if outcome.indexes != .fine, let self, log.stillHolds(check) { mendIndexes(of: check.segment.id) }
+        guard outcome.indexes != .fine else { return completion(result) }
+        // The indexes may have been removed with their segment.
+        guard let self, log.stillHolds(check) else { return completion(.failure(.closed)) }
+        mendIndexes(of: check.segment.id)
         return completion(result)
       }
       guard let self, log.state.isLasting, log.stillHolds(check) else { return completion(.failure(.closed)) }

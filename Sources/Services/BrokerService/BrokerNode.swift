@@ -197,7 +197,7 @@ public final class BrokerNode: NodeService {
         lane.start()
         _ = lane.loop.schedule(every: LedSizes.interval) { sizes.note(lane.takeLedSizes()) }
         let retaining = Sweep(lane) { partition in
-          guard let highWatermark = partition.state.highWatermark else { return }
+          guard let highWatermark = partition.state.highWatermark else { return partition.takeCheckpoint() }
           partition.log.applyRetention(now: wallClock(), highWatermark: highWatermark)
         }
         _ = lane.loop.schedule(every: interval) {

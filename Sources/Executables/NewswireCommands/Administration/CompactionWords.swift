@@ -17,6 +17,8 @@ enum CompactionWords {
     guard let run = compaction.run else { return rest }
     if let error = run.error { return "\(rest); last cleaning failed: \(error.message)" }
     guard let ended = run.endedMs else {
+      // The bytes read add up over all passes, whose number is not known in advance.
+      guard run.passes == 0 else { return "\(rest); cleaning to \(run.targetEndOffset), pass \(run.passes + 1)" }
       // Dirty data is read twice: first to collect the keys, then to clean it.
       let all = Double(run.passBytes + compaction.dirtyBytes)
       let done = all > 0 ? min(1, Double(run.readBytes) / all) : 0

@@ -30,7 +30,9 @@ enum BenchCommands {
     _ body: @escaping @Sendable (NewswireClient, ClientConfiguration, BenchOptions) async throws -> [BenchResult]
   ) -> Command.Action {
     inCluster { client, arguments in
-      let options = try BenchOptions(arguments, table)
+      var options = try BenchOptions(arguments, table)
+      try BenchReport.check(arguments)
+      await options.learnTopic(from: client)
       let configuration = try ConnectionOptions.configuration(arguments)
       let machine = Machine.current()
       let results = try await body(client, configuration, options)
@@ -79,7 +81,7 @@ enum BenchCommands {
     let recorder = Recorder()
     let load = try Load(configuration, options, topic, recorder)
     do {
-      if options.warmUp > 0 { try await load.run(options.warmUp) }
+      if options.warmUp > 0 { try await load.run(options.warmUp, until: options.warmUpEnd) }
       try MemoryWarmer.warm(options.warmMemory)
       recorder.begin()
       let before = options.costs.read()
@@ -117,11 +119,14 @@ enum BenchCommands {
   ) async throws -> BenchResult {
     let recorder = Recorder()
     try await fill(client, configuration, options, topic)
-    if options.warmUp > 0 { _ = try await read(client, topic, records: options.warmUp, recorder) }
+    if options.warmUp > 0 {
+      _ = try await read(client, topic, records: options.warmUp, until: options.warmUpEnd, recorder)
+    }
+    try MemoryWarmer.warm(options.warmMemory)
     recorder.begin()
     let before = options.costs.read()
     let began = monotonicNow()
-    let (records, bytes) = try await read(client, topic, records: options.records, recorder)
+    let (records, bytes) = try await read(client, topic, records: options.records, until: options.end, recorder)
     let seconds = (monotonicNow() - began).seconds
     return BenchResult(
       name: "consume", records: records, bytes: bytes, seconds: seconds, cost: options.costs.since(before),
@@ -147,9 +152,9 @@ enum BenchCommands {
     await load.close()
   }
 
-  /// Reads about `wanted` records from the beginning.
+  /// Reads about `wanted` records from the beginning, or as many as it can until `end`.
   private static func read(
-    _ client: NewswireClient, _ topic: BenchTopic, records wanted: Int64, _ recorder: Recorder
+    _ client: NewswireClient, _ topic: BenchTopic, records wanted: Int64, until end: Instant, _ recorder: Recorder
   ) async throws -> (records: Int64, bytes: Int64) {
     var records: Int64 = 0
     var bytes: Int64 = 0
@@ -162,7 +167,7 @@ enum BenchCommands {
       recorder.at(monotonicNow()) { $0.add(read) }
       records += read.records
       bytes += read.bytes
-      if records >= wanted { break }
+      if records >= wanted || monotonicNow() > end { break }
     }
     return (records, bytes)
   }
@@ -173,7 +178,7 @@ enum BenchCommands {
   private static let endToEnd = Command(
     "end-to-end", summary: "measure how long a record takes from a producer to a consumer",
     details: "A consumer in the same process reads what the producer sends at a steady rate.",
-    options: endToEndTable.all, examples: [.init("at 1,000 records a second", "newswire bench end-to-end")],
+    options: endToEndTable.ofOneProducer, examples: [.init("at 1,000 records a second", "newswire bench end-to-end")],
     action: action(endToEndTable) { client, _, options in
       guard let rate = options.rate else { throw UsageError("a latency needs a rate: give --rate R above 0") }
       return try await options.withTopic(client) { topic in

@@ -18,7 +18,7 @@ struct BenchOptions: Sendable {
     "clients", .integer(1...1000),
     help: "number of clients, each with its own connections, that the producers share; default: one per core")
   private static let warmUpOption = CommandOption(
-    "warm-up", .integer(0...1_000_000_000), help: "records sent before the measurement; default: a tenth of --records")
+    "warm-up", .integer(0...1_000_000_000), help: "records sent before the measurement; default: a tenth of it")
   private static let secondsOption = CommandOption(
     "seconds", .integer(1...86_400), help: "stop after this time, even if not all records have been sent")
   private static let brokerOption = CommandOption<Int32>(
@@ -41,7 +41,7 @@ struct BenchOptions: Sendable {
     + BenchReport.options
 
   let topic: String?
-  let partitions: Int32
+  private(set) var partitions: Int32
   let replicationFactor: Int32?
   let records: Int64
   let recordBytes: Int
@@ -52,6 +52,8 @@ struct BenchOptions: Sendable {
   /// True if callers that wait for each record run outside their client's thread.
   let callersAreElsewhere: Bool
   let warmUp: Int64
+  /// The maximum duration of the warm-up; nil if all of its records are to be sent.
+  let warmUpLimit: Duration?
   /// The maximum duration of the measurement; nil to continue until all records have been sent.
   let timeLimit: Duration?
   /// How many bytes of memory to touch before the measurement.
@@ -79,11 +81,12 @@ struct BenchOptions: Sendable {
     }
 
     var all: [any CommandLineOption] {
-      [
-        records, recordBytes, rate, oneAtATimeFlag, elsewhereFlag, linger, ProducerChoices.acks,
-        ProducerChoices.compression,
-        ProducerChoices.batchBytes, ProducerChoices.idempotence, producersOption, clientsOption,
-      ] + common
+      ofOneProducer + [oneAtATimeFlag, elsewhereFlag, producersOption, clientsOption]
+    }
+
+    /// Leaves out the options for several producers, and for those that wait.
+    var ofOneProducer: [any CommandLineOption] {
+      ofCalls + [linger, ProducerChoices.compression, ProducerChoices.batchBytes, ProducerChoices.idempotence]
     }
 
     /// Leaves out options that only the client library's producers support.
@@ -94,23 +97,35 @@ struct BenchOptions: Sendable {
     topic = arguments[Self.topicOption]
     partitions = arguments.value(Self.partitionsOption)
     replicationFactor = arguments[Self.replicationOption]
-    records = Int64(arguments.value(table.records))
     recordBytes = arguments.value(table.recordBytes)
     producers = arguments.value(Self.producersOption)
     clients = min(producers, arguments[Self.clientsOption] ?? EventLoopGroup.coreCount)
     load = try Self.load(arguments, rate: arguments.value(table.rate))
     callersAreElsewhere = arguments.contains(Self.elsewhereFlag)
+    let (seconds, rate) = (arguments[Self.secondsOption], arguments.value(table.rate))
+    timeLimit = seconds.map { .seconds($0) }
+    records = Int64(min(arguments.value(table.records), rate > 0 ? seconds.map { $0 * rate } ?? .max : .max))
     warmUp = arguments[Self.warmUpOption].map { Int64($0) } ?? records / 10
-    timeLimit = arguments[Self.secondsOption].map { .seconds($0) }
+    warmUpLimit = arguments[Self.warmUpOption] == nil ? timeLimit.map { $0 / 10 } : nil
     warmMemory = arguments.value(MemoryWarmer.option)
     var options = ProducerChoices.options(arguments)
     options.linger = arguments.value(table.linger)
+    // A measurement with a lost record is worthless, so it ends there.
+    options.afterFailure = .stop
     producing = options
     let given = arguments.all(Self.brokerOption)
+    if let missing = given.first(where: { ProcessCosts.seconds(of: $0) == nil }) {
+      throw UsageError("there is no process \(missing) on this machine; check --broker-pid")
+    }
     costs = ProcessCosts(
       servers: given.isEmpty
         ? Self.folder(arguments).map(ProcessCosts.servers(in:)) ?? []
         : given.map { .init(name: "broker \($0)", process: $0, isBroker: true) })
+  }
+
+  /// Takes over the number of partitions of a topic that exists already.
+  mutating func learnTopic(from client: NewswireClient) async {
+    if let topic, let known = try? await BenchTopic(topic, client) { partitions = known.partitions }
   }
 
   private static func load(_ arguments: Arguments, rate: Int) throws -> LoadKind {

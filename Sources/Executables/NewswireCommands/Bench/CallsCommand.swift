@@ -29,7 +29,10 @@ enum CallsCommand {
       .init("call at a steady rate", "newswire bench calls --rate 20000 --under-way 1000"),
     ],
     action: inCluster { client, arguments in
-      let options = try BenchOptions(arguments, table)
+      var chosen = try BenchOptions(arguments, table)
+      try BenchReport.check(arguments)
+      await chosen.learnTopic(from: client)
+      let options = chosen
       let machine = Machine.current()
       let loop = try EventLoop(name: "calls")
       loop.start()
@@ -67,12 +70,13 @@ enum CallsCommand {
     _ name: String, _ options: BenchOptions, _ underWay: Int, recordBytes: Int, _ run: (CallPlan) async throws -> Void
   ) async throws -> BenchResult {
     let recorder = Recorder()
-    func plan(_ calls: Int64, until end: Instant = Instant(.max)) -> CallPlan {
+    func plan(_ calls: Int64, until end: Instant) -> CallPlan {
       CallPlan(
         calls: calls, end: end, underWay: underWay, rate: options.rate, recordBytes: Int64(recordBytes),
         recorder: recorder)
     }
-    if options.warmUp > 0 { try await run(plan(options.warmUp)) }
+    if options.warmUp > 0 { try await run(plan(options.warmUp, until: options.warmUpEnd)) }
+    try MemoryWarmer.warm(options.warmMemory)
     recorder.begin()
     let before = options.costs.read()
     let began = monotonicNow()

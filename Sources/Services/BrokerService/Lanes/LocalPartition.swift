@@ -189,7 +189,7 @@ final class LocalPartition {
       return Refusal(.leaderNotAvailable, "\(state.name) is being handed over to another broker")
     }
     if case .failed(let failure) = log.state { return refusal(failure) }
-    let bytes = write.batches.reduce(0) { $0 + $1.count }
+    let bytes = write.batches.reduce(0) { $0 + PartitionLog.waitingBytes(of: $1) }
     let waiting = log.waitingBytes
     guard waiting > 0, waiting + bytes > log.waitingBytesMax else { return nil }
     return Refusal(.resourceExhausted, "the disk is behind: \(waiting) bytes are waiting to be written")
@@ -495,6 +495,8 @@ final class LocalPartition {
       log.passesCache = false
       if visitTurn == .max { visitTurn = lane.visit(self, in: turnsToVisit ?? 1) }
     }
+    // The files that a reader opens are closed at the next rest.
+    if visitTurn == .max, offset < log.logEndOffset { visitTurn = lane.visit(self, in: Self.turnsToRest) }
     do { return try state.bounds(from: offset, mayFollow: mayFollow) } catch {
       guard isBehindEnd(offset, error), !lane.lease.holds else { throw error }
       throw anotherMayLead(offset)

@@ -51,6 +51,7 @@ enum LimitCommand {
         "newswire bench limit --only answered --batch-bytes 1KiB --bytes 8MiB --rate 1000"),
     ]
   ) { arguments in
+    try BenchReport.check(arguments)
     let machine = Machine.current()
     let (certificate, key) = try ConnectionOptions.ownCertificate(arguments)
     let bytes = arguments.value(size)

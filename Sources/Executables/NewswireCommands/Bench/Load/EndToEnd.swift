@@ -1,3 +1,4 @@
+internal import Configuration
 internal import Model
 internal import NewswireClient
 internal import Runtime
@@ -11,6 +12,8 @@ struct EndToEnd: Sendable {
   private let topic: BenchTopic
   private let rate: Double
   private let recorder = Recorder()
+  /// How long the consumer may take after the last record was acknowledged.
+  private static let patience = Duration.seconds(30)
 
   init(_ client: NewswireClient, _ options: BenchOptions, _ topic: BenchTopic, rate: Double) {
     self.client = client
@@ -19,15 +22,26 @@ struct EndToEnd: Sendable {
     self.rate = rate
   }
 
+  private var total: Int64 { options.warmUp + options.records }
+
   func measure() async throws -> BenchResult {
-    let total = options.warmUp + options.records
+    try MemoryWarmer.warm(options.warmMemory)
     // The starting positions are determined before the first record is written.
     let ends = try await client.admin.listOffsets(topic: topic.name, .latest)
     let starts = ends.mapValues { StartPosition.offset($0.offset ?? 0) }
-    // The consumer runs on the client's thread, which saves a wake-up for each record.
-    async let received: Void = withTaskExecutorPreference(client.executor) { try await receive(total, starts) }
-    let (began, before) = try await send(total)
-    try await received
+    let pace = Pace(rate: rate, began: monotonicNow() + .milliseconds(10))
+    let (began, before) = try await withThrowingTaskGroup(of: Void.self) { group in
+      // On the client's thread, the consumer saves a wake-up for each record.
+      group.addTask(executorPreference: client.executor) { try await receive(at: pace, starts) }
+      let start = try await send(at: pace)
+      group.addTask {
+        try await Task.sleep(for: Self.patience)
+        throw CommandError("some records have not arrived within \(Self.patience); with --acks all, none get lost")
+      }
+      try await group.next()
+      group.cancelAll()
+      return start
+    }
     return BenchResult(
       name: "end-to-end", records: options.records, bytes: options.records * Int64(options.recordBytes),
       seconds: (monotonicNow() - began).seconds, cost: options.costs.since(before),
@@ -36,18 +50,16 @@ struct EndToEnd: Sendable {
   }
 
   /// Returns the time and the costs at the end of the warm-up.
-  private func send(_ total: Int64) async throws -> (Instant, ProcessCosts.Reading) {
+  private func send(at pace: Pace) async throws -> (Instant, ProcessCosts.Reading) {
     let start = Mutex((monotonicNow(), options.costs.read()))
     let producer = client.producer(options.producing)
     let values = Values(count: options.recordBytes)
     let thread = try EventLoop(name: "pace")
     thread.start()
     defer { thread.stop() }
-    let pace = Pace(rate: rate)
-    let stamped = { @Sendable [options] (number: Int64) in
+    let stamped = { @Sendable (number: Int64) in
       var value = Array(values[number])
-      let mark = number < options.warmUp ? 0 : pace.due(number).rawValue
-      withUnsafeBytes(of: mark) { value.replaceSubrange(0..<8, with: $0) }
+      withUnsafeBytes(of: pace.due(number).rawValue) { value.replaceSubrange(0..<8, with: $0) }
       return value
     }
     try await PacedThread(thread: thread, pace: pace, perStep: max(1, Int64(rate / 5))).run(total) { [topic] number in
@@ -63,16 +75,18 @@ struct EndToEnd: Sendable {
     return start.withLock { $0 }
   }
 
-  private func receive(_ total: Int64, _ starts: StartPositions) async throws {
+  private func receive(at pace: Pace, _ starts: StartPositions) async throws {
     var count: Int64 = 0
     for try await batch in client.consumer().batches(starts) {
       let now = monotonicNow()
       var latencies: [Int64] = []
       try batch.forEachRecord { record in
-        count += 1
         guard let value = record.value, value.count >= 8 else { return }
-        let due = value.loadUnaligned(as: Int64.self)
-        if due != 0 { latencies.append(now.rawValue - due) }
+        // Records of other writers do not begin with a time of this measurement.
+        let due = Instant(value.loadUnaligned(as: Int64.self))
+        guard pace.began <= due, due <= now else { return }
+        count += 1
+        if due >= pace.due(options.warmUp) { latencies.append((now - due).nanoseconds) }
       }
       recorder.at(now) { $0.addAcknowledged(Int64(latencies.count), Int64(options.recordBytes), latencies) }
       if count >= total { break }

@@ -83,4 +83,7 @@ struct UnderWay {
 extension BenchOptions {
   /// The latest end of a measurement that starts now.
   var end: Instant { timeLimit.map { monotonicNow() + $0 } ?? Instant(.max) }
+
+  /// The latest end of a warm-up that starts now.
+  var warmUpEnd: Instant { warmUpLimit.map { monotonicNow() + $0 } ?? Instant(.max) }
 }

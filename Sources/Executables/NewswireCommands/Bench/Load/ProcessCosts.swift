@@ -18,19 +18,15 @@ struct ProcessCosts: Sendable {
   struct Reading: Hashable, Sendable {
     /// This process.
     let client: Double
-    /// Each server, in the order of `servers`.
-    let servers: [Double]
-
-    static func - (end: Reading, start: Reading) -> Reading {
-      Reading(client: end.client - start.client, servers: zip(end.servers, start.servers).map { $0 - $1 })
-    }
+    /// Each server, in the order of `servers`; nil if its process does not exist.
+    let servers: [Double?]
   }
 
   /// The processor time of a measurement, in seconds.
   struct Cost: Hashable, Sendable {
     /// This process.
     var client: Double?
-    /// All brokers together; nil if they are not known.
+    /// All brokers together; nil if they are not known, or one has ended meanwhile.
     var brokers: Double?
     /// Each server.
     var servers: [ServerCost] = []
@@ -45,17 +41,20 @@ struct ProcessCosts: Sendable {
   /// Reads the processor time used so far.
   func read() -> Reading {
     Reading(
-      client: processorTime(CLOCK_PROCESS_CPUTIME_ID), servers: servers.map { Self.seconds(of: $0.process) ?? 0 })
+      client: processorTime(CLOCK_PROCESS_CPUTIME_ID), servers: servers.map { Self.seconds(of: $0.process) })
   }
 
   /// The processor time used since `start`.
   func since(_ start: Reading) -> Cost {
-    let used = read() - start
-    let named = zip(servers, used.servers)
-    let brokers = named.filter(\.0.isBroker)
+    let end = read()
+    let used = servers.indices.compactMap { index in
+      start.servers[index].map { before in (server: servers[index], seconds: end.servers[index].map { $0 - before }) }
+    }
+    let brokers = used.filter(\.server.isBroker).map(\.seconds)
     return Cost(
-      client: used.client, brokers: brokers.isEmpty ? nil : brokers.reduce(0) { $0 + $1.1 },
-      servers: named.map { ServerCost(name: $0.name, seconds: $1) })
+      client: end.client - start.client,
+      brokers: brokers.isEmpty || brokers.contains(nil) ? nil : brokers.reduce(0) { $0 + ($1 ?? 0) },
+      servers: used.compactMap { server, seconds in seconds.map { ServerCost(name: server.name, seconds: $0) } })
   }
 
   /// The servers whose process IDs are in the cluster's folder.

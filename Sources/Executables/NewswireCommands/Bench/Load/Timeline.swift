@@ -25,17 +25,24 @@ struct Timeline: Sendable {
   /// The length of an interval in nanoseconds.
   private(set) var width: Int64 = 50_000_000
   private(set) var intervals: [Interval] = []
+  /// Nanoseconds from the beginning to the latest result.
+  private var length: Int64 = 0
 
   init(began: Instant) { self.began = began }
 
   /// Updates the interval that contains a moment. Moments before the beginning belong to the first interval.
   mutating func at(_ moment: Instant, _ body: (inout Interval) -> Void) {
     let elapsed = max(0, (moment - began).nanoseconds)
+    length = max(length, elapsed)
     while elapsed / width >= Int64(Self.intervalsMax) { halve() }
     let place = Int(elapsed / width)
     while intervals.count <= place { intervals.append(Interval()) }
     body(&intervals[place])
   }
+
+  /// How long an interval has lasted, in seconds. The last one ends with its latest result, but counts for at least a
+  /// quarter, because results come in bursts.
+  func seconds(of place: Int) -> Double { Double(min(max(length - Int64(place) * width, width / 4), width)) / 1e9 }
 
   /// The latencies of all intervals.
   var latency: LatencyHistogram {

@@ -134,9 +134,10 @@ struct BenchPicture {
   private func drawThroughput(
     _ result: BenchResult, _ timeline: Timeline, _ seconds: ChartAxis, _ chart: Chart, on drawing: inout SVGDrawing
   ) {
-    let width = Double(timeline.width) / 1e9
     let isInBytes = result.bytes > 0
-    let values = timeline.intervals.map { isInBytes ? Double($0.bytes) / 1e6 / width : Double($0.records) / width }
+    let values = timeline.intervals.enumerated().map {
+      (isInBytes ? Double($1.bytes) / 1e6 : Double($1.records)) / timeline.seconds(of: $0)
+    }
     let axis = ChartAxis(upTo: values.max() ?? 1)
     drawAxes(chart, seconds, axis, unit: isInBytes ? "throughput, MB/s" : "calls/s", on: &drawing)
     let points = values.enumerated().map {

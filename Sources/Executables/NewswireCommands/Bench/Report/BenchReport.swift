@@ -26,18 +26,29 @@ struct BenchReport: Sendable {
       .init(name: "settings", value: .object(settings)),
       .init(name: "results", value: .array(results.map(\.json))),
     ]
-    if let comparison { members.append(.init(name: "compared", value: comparison.json)) }
+    if let comparison {
+      members.append(.init(name: "compared", value: comparison.json))
+      members.append(.init(name: "settings_differ", value: .array(comparison.differences.map { .string($0) })))
+    }
     return .object(members)
+  }
+
+  /// Refuses a file that cannot be compared with, before time is spent on the measurement.
+  static func check(_ arguments: Arguments) throws {
+    if let path = arguments[compareOption] { _ = try Comparison.read(path) }
   }
 
   /// Prints the report in the requested format, and writes the chart if requested.
   func show(_ arguments: Arguments) throws {
-    let comparison = try arguments[Self.compareOption].map { try Comparison(self, beforeIn: $0) }
-    if let path = arguments[Self.pictureOption] { try SystemText.write(BenchPicture(self).svg, to: path) }
+    let comparison = try arguments[Self.compareOption].map { path in
+      let (before, results) = try Comparison.read(path)
+      return Comparison(self, before, results)
+    }
     let latencies = BenchResult.latencyTable(results).map { "\n\($0.text)" } ?? ""
     try arguments.show(
       text: BenchResult.table(results).text + latencies + (comparison.map { "\n\($0.text)" } ?? ""),
       json: json(comparison))
+    if let path = arguments[Self.pictureOption] { try SystemText.write(BenchPicture(self).svg, to: path) }
   }
 }
 

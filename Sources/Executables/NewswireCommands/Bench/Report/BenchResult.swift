@@ -116,8 +116,8 @@ struct BenchResult: Sendable {
       JSON.object(
         [
           .init(name: "second", value: JSON(Double(place) * width)),
-          .init(name: "records_per_second", value: JSON(Double(interval.records) / width)),
-          .init(name: "megabytes_per_second", value: JSON(Double(interval.bytes) / width / 1e6)),
+          .init(name: "records_per_second", value: JSON(Double(interval.records) / timeline.seconds(of: place))),
+          .init(name: "megabytes_per_second", value: JSON(Double(interval.bytes) / timeline.seconds(of: place) / 1e6)),
         ] + (interval.latency.count > 0 ? [.init(name: "latency_ms", value: interval.latency.json)] : []))
     }
     members.append(.init(name: "over_time", value: .array(intervals)))

@@ -52,8 +52,8 @@ struct Comparison: Sendable {
   /// Settings that differ between the two reports, which makes the comparison less meaningful.
   let differences: [String]
 
-  /// Compares a report with one in a file.
-  init(_ report: BenchReport, beforeIn path: String) throws {
+  /// Reads an earlier report.
+  static func read(_ path: String) throws -> (report: JSON, results: [JSON]) {
     guard let bytes = SystemText.bytes(path, max: 64 << 20) else { throw CommandError.system("cannot read \(path)") }
     let before: JSON
     do {
@@ -64,7 +64,7 @@ struct Comparison: Sendable {
     guard case .array(let results)? = before["results"] else {
       throw CommandError("\(path) is not a report of newswire bench: it has no results; create one with --output json")
     }
-    self.init(report, before, results)
+    return (before, results)
   }
 
   init(_ report: BenchReport, _ before: JSON, _ results: [JSON]) {
