@@ -10,8 +10,11 @@ DESTDIR ?=
 
 # Flags that a package may not give itself if other packages are to depend on it.
 STRICT := -Xswiftc -warnings-as-errors --explicit-target-dependency-import-check error
-# Nothing looks up the programs' symbols. Their table would take 1.5 MB of each process's memory.
-RELEASE := -c release --static-swift-stdlib -Xswiftc -enforce-exclusivity=unchecked -Xlinker --no-export-dynamic $(STRICT)
+# Tables that would each take over 1 MB of every process's memory: that of the symbols, which nothing looks up, and that
+# of the relocations, which glibc can read packed since 2.36.
+SMALL := -Xlinker --no-export-dynamic \
+	$(if $(shell grep -ls GLIBC_ABI_DT_RELR /lib/*/libc.so.6),-Xswiftc -use-ld=lld -Xlinker -zpack-relative-relocs)
+RELEASE := -c release --static-swift-stdlib -Xswiftc -enforce-exclusivity=unchecked $(SMALL) $(STRICT)
 BIN := .build/release
 PROGRAMS := newswire newswire-coordinator newswire-broker newswire-group-coordinator
 

@@ -61,6 +61,7 @@ let core: [Target] = [
 /// The world: sockets, disks, messages, files, clocks.
 let io: [Target] = [
   .target(name: "CShims", dependencies: ["COpenSSL"], path: "Sources/IO/C/CShims"),
+  .target(name: "CAllocator", path: "Sources/IO/C/CAllocator", linkerSettings: [.linkedLibrary("jemalloc")]),
   .target(name: "CMessages", dependencies: ["CProtobufC"], path: "Sources/IO/C/CMessages"),
   target("Bytes", in: "IO"),
   target("Messages", in: "IO", ["Bytes", "CMessages", "CProtobufC"]),
@@ -111,9 +112,9 @@ let client: [Target] = [
 ]
 
 let executables: [Target] = [
-  executable("newswire-coordinator", ["CoordinatorService", "Node", "Configuration"]),
-  executable("newswire-broker", ["BrokerService", "Node", "Configuration"]),
-  executable("newswire-group-coordinator", ["GroupCoordinatorService", "Node", "Configuration"]),
+  executable("newswire-coordinator", ["CoordinatorService", "Node", "Configuration", "CAllocator"]),
+  executable("newswire-broker", ["BrokerService", "Node", "Configuration", "CAllocator"]),
+  executable("newswire-group-coordinator", ["GroupCoordinatorService", "Node", "Configuration", "CAllocator"]),
   target(
     "NewswireCommands", in: "Executables",
     [

@@ -1,8 +1,9 @@
 // Counts how often a process takes memory: preloaded, it adds to the number in the file ALLOCATIONS_FOLDER/PID.
 // OpenSSL is left out.
 #define _GNU_SOURCE
-#include <errno.h>
+#include <dlfcn.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <openssl/crypto.h>
 #include <stdatomic.h>
 #include <stddef.h>
@@ -11,22 +12,23 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-void *__libc_malloc(size_t size);
-void *__libc_calloc(size_t count, size_t size);
-void *__libc_realloc(void *piece, size_t size);
-void *__libc_memalign(size_t alignment, size_t size);
+// Calls the function of this name that the process would use otherwise.
+#define NEXT(name, ...)                        \
+  static __typeof__(name) *next;               \
+  if (!next) next = dlsym(RTLD_NEXT, #name);   \
+  return next(__VA_ARGS__)
 
 static _Atomic long unseen;
 static _Atomic long *count = &unseen;
 
 static void *openssl_malloc(size_t size, const char *file, int line) {
   (void)file, (void)line;
-  return __libc_malloc(size);
+  NEXT(malloc, size);
 }
 
 static void *openssl_realloc(void *piece, size_t size, const char *file, int line) {
   (void)file, (void)line;
-  return __libc_realloc(piece, size);
+  NEXT(realloc, piece, size);
 }
 
 __attribute__((constructor)) static void begin(void) {
@@ -48,27 +50,27 @@ static void add(void) { atomic_fetch_add_explicit(count, 1, memory_order_relaxed
 
 void *malloc(size_t size) {
   add();
-  return __libc_malloc(size);
+  NEXT(malloc, size);
 }
 
 void *calloc(size_t number, size_t size) {
   add();
-  return __libc_calloc(number, size);
+  NEXT(calloc, number, size);
 }
 
 void *realloc(void *piece, size_t size) {
   add();
-  return __libc_realloc(piece, size);
+  NEXT(realloc, piece, size);
 }
 
 void *memalign(size_t alignment, size_t size) {
   add();
-  return __libc_memalign(alignment, size);
+  NEXT(memalign, alignment, size);
 }
 
 void *aligned_alloc(size_t alignment, size_t size) { return memalign(alignment, size); }
 
 int posix_memalign(void **piece, size_t alignment, size_t size) {
-  *piece = memalign(alignment, size);
-  return *piece == NULL ? ENOMEM : 0;
+  add();
+  NEXT(posix_memalign, piece, alignment, size);
 }

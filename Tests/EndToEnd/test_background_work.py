@@ -113,16 +113,33 @@ def test_a_request_that_fills_thousands_of_tiny_segments_takes_bounded_memory(cl
 
 
 def test_the_files_of_idle_partitions_are_closed_again_after_they_have_been_read(cluster):
-    cluster.create_topic("resting", 50, **{"segment.bytes": "1024"})
+    topic = uuid.UUID(bytes=cluster.create_topic("resting", 50, **{"segment.bytes": "1024"}).topic_id)
     for partition in list(range(50)) * 3:
         write(cluster, "resting", [types.Record(value=bytes(900))], partition)
     descriptors = Path(f"/proc/{cluster.pid('broker-1')}/fd")
 
     def open_segments():
-        return sum(os.path.realpath(link).endswith((".log", "index")) for link in descriptors.iterdir())
+        return sum(str(topic) in os.path.realpath(link) for link in descriptors.iterdir())
 
     until("the partitions rest", lambda: open_segments() == 0)
     request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="resting")], until_end=True)
     assert sum(len(answer.records) for answer in cluster.broker().Consume(request, timeout=30)) == 150
     assert open_segments() > 0
     until("they rest again", lambda: open_segments() == 0)
+
+
+def test_a_partition_that_has_been_used_takes_less_than_4_kb_once_it_is_idle(cluster):
+    count = 4000
+
+    def memory():
+        return int(Path(f"/proc/{cluster.pid('broker-1')}/status").read_text().split("RssAnon:")[1].split()[0]) << 10
+
+    def use(topic, partitions):
+        cluster.create_topic(topic, partitions)
+        for words in (("calls", "--records", "40000"), ("consume", "--records", "40000")):
+            assert cluster.run("bench", *words, "--topic", topic, "--warm-up", "0").returncode == 0
+
+    use("few", 10)
+    before = memory()
+    use("many", count)
+    until("the memory is given back", lambda: memory() - before < count * 4096)

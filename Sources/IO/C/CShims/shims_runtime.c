@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
@@ -122,22 +121,4 @@ void newswire_yield_to_others(void) {
   setpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid), 10);
   const int who_process = 1, best_effort = 2, last_level = 7;
   syscall(SYS_ioprio_set, who_process, 0, best_effort << 13 | last_level);
-}
-
-static void *give_memory_back(void *least) {
-  newswire_name_thread("spare-memory");
-  newswire_yield_to_others();
-  if (mallinfo2().fordblks >= (size_t)(uintptr_t)least) malloc_trim(0);
-  return NULL;
-}
-
-int newswire_give_memory_back(size_t least) {
-  pthread_attr_t attributes;
-  pthread_t thread;
-  int error = pthread_attr_init(&attributes);
-  if (error != 0) return -error;
-  pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-  error = pthread_create(&thread, &attributes, give_memory_back, (void *)(uintptr_t)least);
-  pthread_attr_destroy(&attributes);
-  return -error;
 }

@@ -43,10 +43,10 @@ final class Scrubber {
   private static let passedMax = 256
   /// The maximum number of segments whose indexes are checked for one request.
   private static let outOfTurnMax = 1000
-  /// The pause after reading a small file.
-  private static let filePause = Duration.milliseconds(1)
   /// The factor by which scrubbing slows down while the lane is being written to.
   private static let patience = 8
+  /// The pause between two replicas. Thousands of small ones should not keep an idle broker busy.
+  private var replicaPause: Duration { min(settings.interval / (10 * max(lane.places.count, 1)), .milliseconds(100)) }
   /// The pause before checking again whether a replica is due.
   private var idlePause: Duration { min(max(settings.interval / 10, .milliseconds(200)), .seconds(60)) }
 
@@ -97,7 +97,7 @@ final class Scrubber {
       guard let self, !isStopped else { return }
       if isChecked { note(partition.place) { $0.endedAt = wallClock() } }
       passed()
-      goOn(after: Self.filePause)
+      goOn(after: replicaPause)
     }
   }
 

@@ -89,7 +89,6 @@ struct RunningNode: Sendable {
         loop.onSignal(number) { wish.yield(.stop(name)) }
       }
       loop.onSignal(SIGHUP) { wish.yield(.reloadCertificates) }
-      SpareMemory.watch(on: loop)
     }
   }
 

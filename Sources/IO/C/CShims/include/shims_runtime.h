@@ -17,10 +17,6 @@ int newswire_accept(int fd);
 /// Lowers the calling thread's CPU and disk priority.
 void newswire_yield_to_others(void);
 
-/// Returns the process's free memory to the system, on a separate low-priority thread, if it may be at least `least`
-/// bytes. Negative errno if the thread cannot be created.
-int newswire_give_memory_back(size_t least);
-
 /// Names the calling thread (at most 15 characters are kept).
 void newswire_name_thread(const char *name);
 
