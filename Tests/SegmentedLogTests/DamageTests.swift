@@ -72,6 +72,17 @@ struct DamageTests {
     }
   }
 
+  @Test("a flipped bit in the last record is damage, although its value ends in zeros")
+  func flippedBeforeZeros() throws {
+    let host = try SimulatedHost()
+    var builder = RecordBatchBuilder()
+    builder.append(key: nil, value: [1, 2, 3] + [UInt8](repeating: 0, count: 1000), timestamp: Timestamp(0))
+    try host.append(try builder.build())
+    try host.perform()
+    host.disk.files[Self.records]!.current[69] ^= 8
+    #expect(opening(host).contains("is damaged at byte 0"))
+  }
+
   @Test("a lost sector among records of zeros is an unfinished write, even if it held a single bit")
   func lostAmongZeros() throws {
     for value in [[1], [1, 2, 3]] as [[UInt8]] {
@@ -79,7 +90,7 @@ struct DamageTests {
       var builder = RecordBatchBuilder()
       let zeros = [UInt8](repeating: 0, count: 1100)
       builder.append(key: nil, value: zeros + value + zeros, timestamp: Timestamp(0))
-      try host.append(try builder.build(codec: .none, producer: nil, compressor: turningCodecs.compress))
+      try host.append(try builder.build())
       try host.append(batch(2, bytes: 300))
       try host.perform()
       host.disk.files[Self.records]!.current.replaceSubrange(1024..<1536, with: zeros.prefix(512))

@@ -169,8 +169,11 @@ struct TailScan {
       guard Self.sectorEnd(of: place.position) <= checkedFrom else { return false }
       return try hasUnwrittenSector(from: place, to: place.position + 1, &scanner)
     }
-    guard place.position + RecordBatchHeader.uncountedBytes + length == end,
-      try hasZerosOfItsOwn(from: place.position + RecordBatchHeader.byteCount, to: end, &scanner),
+    // The larger a torn batch, the more likely some bit seems to explain it.
+    let isWorthSearching =
+      end - checkedFrom <= 16 << 10
+      ? true : try hasZerosOfItsOwn(from: place.position + RecordBatchHeader.byteCount, to: end, &scanner)
+    guard place.position + RecordBatchHeader.uncountedBytes + length == end, isWorthSearching,
       let flipped = CRC32C.flippedByte(among: end - checkedFrom, difference: found ^ stated).map({ checkedFrom + $0 })
     else { return true }
     // A sector that held a single set bit may have been lost, too.

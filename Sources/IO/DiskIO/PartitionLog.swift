@@ -154,11 +154,12 @@ public final class PartitionLog {
   ///
   /// The batch must have been validated. It is neither copied nor changed, except that its 61-byte header is stamped in
   /// a copy. `logAppendTime`, if given, becomes the timestamp of all its records. `completion` runs when the batch is
-  /// written, or synced unless `sync` is `never`, or when it has been given up, which frees its offsets again.
+  /// written, or synced unless `sync` is `never`, or when it has been given up, which frees its offsets again. A
+  /// batch that `isCopy` of a leader's counts only with its size: replication has its own limits.
   @discardableResult
   public func append(
     _ batch: ByteSlice, leaderEpoch: LeaderEpoch, sync: SyncDemand, now: Timestamp,
-    logAppendTime: Timestamp? = nil, completion: ((Result<Void, LogFailure>) -> Void)? = nil
+    logAppendTime: Timestamp? = nil, isCopy: Bool = false, completion: ((Result<Void, LogFailure>) -> Void)? = nil
   ) throws(LogFailure) -> Appended {
     try checkOpen()
     guard waitingBytes <= waitingBytesMax else {
@@ -177,9 +178,10 @@ public final class PartitionLog {
     let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &effects)
     RecordBatchStamp.stamp(bytes, baseOffset: place.offset, leaderEpoch: leaderEpoch)
     tail.append(UnsafeRawBufferPointer(bytes), body, at: place, layout: log.layout)
-    threads.gathering.value.waitingBytes += Self.waitingBytes(of: batch)
+    let counted = isCopy ? batch.count : Self.waitingBytes(of: batch)
+    threads.gathering.value.waitingBytes += counted
     ask(head: head, body: body)
-    handover?.sizeInBytes += Self.waitingBytes(of: batch)
+    handover?.sizeInBytes += counted
     if sync == .soon, !isSyncComing {
       isSyncComing = true
       threads.syncSoon(self)

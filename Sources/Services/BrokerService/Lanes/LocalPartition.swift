@@ -37,9 +37,10 @@ final class LocalPartition {
   private var deletions: [RequestID: (Result<Offset, Refusal>) -> Void] = [:]
   /// The lane's turn in which this replica is visited next; `.max` if the passing of time changes nothing for it.
   private(set) var visitTurn = Int.max
-  /// The lane's turns of the last event, append and change of role.
+  /// The lane's turns of the last event, append, read and change of role.
   private var eventTurn = 0
   private var appendTurn = Int.min
+  private var readTurn = 0
   private var roleTurn = 0
   /// The number of bytes to read after a crash, as last reported to the lane.
   private var bytesBehindCheckpoint = 0
@@ -281,7 +282,8 @@ final class LocalPartition {
     guard let bytes = appends[batch.request]?.write?.batches[batch.index] else { return }
     do throws(LogFailure) {
       let appended = try log.append(
-        bytes, leaderEpoch: batch.leaderEpoch, sync: batch.sync, now: now, logAppendTime: batch.logAppendTime)
+        bytes, leaderEpoch: batch.leaderEpoch, sync: batch.sync, now: now, logAppendTime: batch.logAppendTime,
+        isCopy: state.leaderEpoch == nil)
       precondition(appended.baseOffset == batch.baseOffset, "the log and the partition disagree on its end")
       lane.metrics.bytesIn.add(bytes.count)
       lane.writtenBytes += bytes.count
@@ -304,7 +306,7 @@ final class LocalPartition {
     performEffects(at: now)
     noteBehindCheckpoint(log.bytesSinceCheckpoint)
     var turns = turnsToVisit
-    let turnsToRest = eventTurn + Self.turnsToRest - lane.visitTurn
+    let turnsToRest = max(eventTurn, readTurn) + Self.turnsToRest - lane.visitTurn
     if turnsToRest > 0 { turns = min(turns ?? .max, turnsToRest) } else if turns != 1 { rest() }
     // The work above may already have scheduled a visit.
     if let turns, visitTurn == .max { visitTurn = lane.visit(self, in: turns) }
@@ -495,8 +497,11 @@ final class LocalPartition {
       log.passesCache = false
       if visitTurn == .max { visitTurn = lane.visit(self, in: turnsToVisit ?? 1) }
     }
-    // The files that a reader opens are closed at the next rest.
-    if visitTurn == .max, offset < log.logEndOffset { visitTurn = lane.visit(self, in: Self.turnsToRest) }
+    if offset < log.logEndOffset {
+      // The files that a reader opens are closed at the next rest.
+      readTurn = lane.visitTurn
+      if visitTurn == .max { visitTurn = lane.visit(self, in: Self.turnsToRest) }
+    }
     do { return try state.bounds(from: offset, mayFollow: mayFollow) } catch {
       guard isBehindEnd(offset, error), !lane.lease.holds else { throw error }
       throw anotherMayLead(offset)
