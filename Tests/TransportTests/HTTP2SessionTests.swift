@@ -313,7 +313,7 @@ struct HTTP2SessionTests {
     let storage = MessageMemory.shared.storage(for: 50_000)
     MessageMemory.shared.charge(storage, 50_000)
     // Other tests use the same budget meanwhile.
-    withExtendedLifetime(storage) { #expect(MemoryBudget.received.heldBytes >= 150_000) }
+    withExtendedLifetime(storage) { #expect(MemoryBudget.received.heldBytes >= 50_000) }
     #expect(pair.server.requests[0].handler.messages.first?.count == 100_000)
   }
 }

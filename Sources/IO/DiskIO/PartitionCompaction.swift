@@ -60,7 +60,7 @@ final class BreakOff: Sendable {
 struct CompactionTrack {
   /// True from the request until the run has ended.
   var isAskedFor = false
-  /// True if retention was due during a run. It has its turn before the next one.
+  /// True if retention was due during a run.
   var hasPutOffRetention = false
   /// Cancels the current run; nil if there is none.
   var breakOff: BreakOff?
@@ -87,6 +87,9 @@ extension PartitionLog {
   /// The current compaction run, or the latest one since the process started, if any.
   public var compactionRun: CompactionRun? { compaction.run }
 
+  /// True if `applyRetention` met a compaction. It should be called again before the next one.
+  public var hasPutOffRetention: Bool { compaction.hasPutOffRetention }
+
   /// How far the log has been compacted.
   public var cleaned: CleanedState { log.cleaned }
 
@@ -98,7 +101,6 @@ extension PartitionLog {
   /// Queues the log for compaction if it is due. Call it periodically.
   public func compactIfDue(by compactor: Compactor, now: Timestamp, highWatermark: Offset) {
     guard case .open = log.state, log.configuration.compaction != nil else { return }
-    if compaction.hasPutOffRetention { applyRetention(now: now, highWatermark: highWatermark) }
     log.rollForCompaction(now: now, into: &effects)
     ask()
     guard !compaction.isAskedFor, compactionDebt(now: now, highWatermark: highWatermark)?.isDue == true

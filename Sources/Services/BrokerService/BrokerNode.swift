@@ -6,7 +6,6 @@ internal import Messages
 internal import Model
 public import Node
 internal import Observability
-internal import Partition
 internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
@@ -196,17 +195,12 @@ public final class BrokerNode: NodeService {
       lane.execute { [sizes] lane in
         lane.start()
         _ = lane.loop.schedule(every: LedSizes.interval) { sizes.note(lane.takeLedSizes()) }
-        let retaining = Sweep(lane) { partition in
-          guard let highWatermark = partition.state.highWatermark else { return partition.takeCheckpoint() }
-          partition.log.applyRetention(now: wallClock(), highWatermark: highWatermark)
-        }
+        let retaining = Sweep(lane) { $0.applyRetention() }
         _ = lane.loop.schedule(every: interval) {
           retaining.begin(lane.places)
           lane.forgetProducers(before: Timestamp(wallClock().rawValue - expireAfter.milliseconds))
         }
-        let compacting = Sweep(lane) {
-          $0.log.compactIfDue(by: compactor, now: wallClock(), highWatermark: $0.state.knownWatermark)
-        }
+        let compacting = Sweep(lane) { $0.compactIfDue(by: compactor) }
         _ = lane.loop.schedule(every: compaction) { compacting.begin(lane.compacted.sorted()) }
       }
     }

@@ -1,5 +1,6 @@
 internal import DiskIO
 internal import Model
+internal import Partition
 internal import Runtime
 internal import SegmentedLog
 
@@ -48,5 +49,19 @@ final class Sweep {
       let busy = busy.filter(\.isCheckpointing)
       if busy.isEmpty || lane.loop.now >= end { takeStep() } else { wait(for: busy, until: end) }
     }
+  }
+}
+
+extension LocalPartition {
+  /// Deletes what the topic's retention no longer keeps. A follower leaves that to its leader.
+  func applyRetention() {
+    guard let highWatermark = state.highWatermark else { return takeCheckpoint() }
+    log.applyRetention(now: wallClock(), highWatermark: highWatermark)
+  }
+
+  /// Queues the log for compaction if it is due.
+  func compactIfDue(by compactor: Compactor) {
+    if log.hasPutOffRetention { applyRetention() }
+    log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark)
   }
 }
