@@ -101,6 +101,23 @@ struct DamageTests {
     #expect(try state(cluster).eligibleLeaders.isEmpty && state(cluster).damaged.isEmpty)
   }
 
+  @Test("a list of losses that may have been cut counts for the replicas that it does not name", arguments: [0, 1])
+  func cutList(missing: Int) throws {
+    var cluster = try Cluster(brokers: 2)
+    try cluster.create("orders", assignments: [[1, 2]])
+    try cluster.pass(.seconds(5), alive: [1])
+    try cluster.pass(.seconds(5))
+    let others = (0..<RegisterBroker.logsMax - missing).map {
+      (TopicPartition(topic: TopicID(high: 7, low: 7), partition: PartitionIndex(Int32($0))), LogReach.nothing)
+    }
+    let registration = Cluster.registration(broker: 1, incarnation: 2)
+    try cluster.ask(
+      .registerBroker(
+        RegisterBroker(registration: registration, clusterID: nil, damaged: Dictionary(uniqueKeysWithValues: others))))
+    try cluster.heartbeat(1)
+    #expect(try state(cluster).leader == (missing == 0 ? nil : BrokerID(1)))
+  }
+
   @Test("what is never synced does not count after a power failure, until all have had one", arguments: ["os", "disk"])
   func powerFailure(flushMeanwhile: String) throws {
     var cluster = try Cluster(brokers: 2)

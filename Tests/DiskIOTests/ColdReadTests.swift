@@ -66,6 +66,38 @@ struct ColdReadTests {
     try await log.close()
   }
 
+  @Test("a reader that goes on needs no search, and its batches are read once", arguments: [false, true])
+  func goingOn(isCold: Bool) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let content = try batch(1, bytes: 100_000)
+    let writing = try await bench.open(folder)
+    _ = try await writing.append([[UInt8]](repeating: content, count: 8))
+    try await writing.close()
+    // A log that is opened again knows no positions.
+    let log = try await bench.open(folder)
+    func read(_ offset: Int64, bytesMax: Int, _ hint: BatchPlace?) async throws -> (isLookUp: Bool, read: LogRead?) {
+      try await log.answers { log, completion in
+        switch try log.read(from: Offset(offset), bytesMax: bytesMax, below: Offset(7), hint: hint, check: .atOnce) {
+        case .read(let read): completion(.success((false, read)))
+        case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
+        case .nothing, .outOfRange: completion(.success((false, nil)))
+        }
+      }
+    }
+    var hint = try await read(0, bytesMax: 1, nil).read?.next
+    // Up to the size, one batch that exceeds it, and up to the limit.
+    for (offsets, bytesMax) in [(Int64(1)..<4, 390_000), (4..<5, 70_000), (5..<7, 1 << 20)] {
+      let isOnDisk = try isCold && forget(bench.file(Self.segment))
+      let (isLookUp, found) = try await read(offsets.lowerBound, bytesMax: bytesMax, hint)
+      #expect(found?.batches.slice?.array == offsets.flatMap { stamped(content, $0) })
+      if isOnDisk || bytesMax < content.count { #expect(isLookUp) }
+      hint = found?.next
+    }
+    try await log.close()
+  }
+
   @Test("whoever reads old records through leaves few of them in memory")
   func wake() async throws {
     let bench = try Workbench()

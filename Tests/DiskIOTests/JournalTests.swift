@@ -3,6 +3,7 @@ import CFaultyDisk
 import DiskIO
 import Foundation
 import Model
+import RecordBatch
 import Runtime
 import SegmentedLog
 import Testing
@@ -142,6 +143,46 @@ struct JournalTests {
     #expect(epochs.count == 3)
   }
 
+  @Test("takes no record for a group, not even when the sector that names the epoch reads as zeros")
+  func forged() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    _ = try await bench.open(try bench.folder()).append([batch()])
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    let file = URL(fileURLWithPath: "\(next.path)/\(try #require(try journals(of: next).first).name)")
+    var group = [UInt8](try Data(contentsOf: file))
+    group.replaceSubrange(16..<24, with: repeatElement(0, count: 8))
+    let length = group[12..<16].reduce(0) { $0 << 8 | Int($1) }
+    let checksum = group[8..<length].withUnsafeBytes { CRC32C.checksum(of: $0) }
+    group.replaceSubrange(4..<8, with: withUnsafeBytes(of: checksum.bigEndian) { Array($0) })
+    try Data([UInt8](repeating: 0, count: 4096) + group).write(to: file)
+    #expect(try await next.open(try next.folder()).get { $0.logEndOffset } == .zero)
+  }
+
+  @Test("does not take a torn first write to a file that is used again for rot")
+  func tornTurn() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder())
+    let content = try batch(1, bytes: 10_000)
+    let first = URL(fileURLWithPath: "\(bench.path)/journal-0-0")
+    // The first file is left as soon as the second has its whole length, and then begins with a group without pieces.
+    var isLeft = false
+    for _ in 0..<1000 where !isLeft {
+      _ = try await log.append([content])
+      isLeft = try FileHandle(forReadingFrom: first).read(upToCount: 28)?.suffix(4) == Data(count: 4)
+    }
+    try #require(isLeft)
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    let file = URL(fileURLWithPath: "\(next.path)/journal-0-0")
+    var bytes = try Data(contentsOf: file)
+    bytes.replaceSubrange(512..<8192, with: repeatElement(7, count: 8192 - 512))
+    try bytes.write(to: file)
+    #expect(try !next.folder().hasLostWrites)
+  }
+
   @Test("keeps nobody from cutting a log because the disk is full")
   func withoutRoom() async throws {
     let bench = try Workbench()
@@ -183,9 +224,15 @@ struct JournalTests {
     for _ in 0..<count { _ = try await log.append([content]) }
     let files = try journals(of: bench)
     #expect(files.count == 2 && files.allSatisfy { $0.size <= 8 << 20 }, "\(files)")
-    // Both journals have been reused, so their earlier content must be in the log's own file.
-    let size = count * content.count
-    let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: size - (8 << 20) + 100_000])
+    // Both files have been reused, so only what follows the first piece of the newer one may still be unsynced.
+    let starts = try files.map { file in
+      try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/\(file.name)"))[24..<68].withUnsafeBytes {
+        $0.loadUnaligned(as: UInt32.self) == 0 ? 0 : Int(bigEndian: $0.loadUnaligned(fromByteOffset: 36, as: Int.self))
+      }
+    }
+    let start = try #require(starts.max())
+    #expect((16 << 20..<count * content.count).contains(start))
+    let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: start])
     defer { next.stop() }
     let again = try await next.open(try next.folder())
     #expect(try await again.get { $0.logEndOffset } == Offset(Int64(count)))

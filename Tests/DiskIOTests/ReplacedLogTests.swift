@@ -150,6 +150,8 @@ struct ReplacedLogTests {
     #expect(folder.isLeftOpen)
     try folder.closedAll()
     #expect(!folder.isLeftOpen && folder.use.processes.first == processes[0])
+    try folder.begin(processes[1])
+    #expect(folder.isLeftOpen, "it serves even if `confirm` fails")
     #expect(try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/used-by")).count <= 512)
   }
 

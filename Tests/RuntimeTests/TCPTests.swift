@@ -1,3 +1,4 @@
+import Glibc
 import Model
 import Runtime
 import Testing
@@ -47,6 +48,19 @@ private func connect(_ loop: EventLoop, host: String = "127.0.0.1", port: Int) a
 
 @Suite("TCP")
 struct TCPTests {
+  @Test("connections over loopback are not paced, whatever the system's default")
+  func congestionControl() async throws {
+    try await withEchoServer(loops: 1) { group, port in
+      let name = try await connect(group.loops[0], port: port).run { socket in
+        defer { socket.close() }
+        var (name, length) = ([UInt8](repeating: 0, count: 16), socklen_t(16))
+        getsockopt(socket.descriptor ?? -1, Int32(IPPROTO_TCP), TCP_CONGESTION, &name, &length)
+        return String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
+      }
+      #expect(name == "reno")
+    }
+  }
+
   private func withEchoServer(
     loops: Int, _ body: (EventLoopGroup, Int) async throws -> Void
   ) async throws {

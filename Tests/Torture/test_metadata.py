@@ -20,10 +20,10 @@ def produce(cluster, line):
     assert cluster.run("produce", TOPIC, "--partition", "0", stdin=line).returncode == 0
 
 
-def back_up(cluster):
+def back_up(cluster, mark="backup"):
     data = cluster.folder(COORDINATOR) / "data"
     cluster.kill(COORDINATOR)
-    (shutil.copytree(data, data.with_name("copy")) / "backup").touch()
+    (shutil.copytree(data, data.with_name("copy")) / mark).touch()
     cluster.start(COORDINATOR)
     until("the coordinator", cluster.is_serving)
 
@@ -34,12 +34,14 @@ def restore(cluster, first):
     shutil.rmtree(data)
     data.with_name("copy").rename(data)
     cluster.start_first(first)
-    assert not (data / "backup").exists()
+    assert not (data / "backup").exists() and not (data / "lost-writes").exists()
 
 
-def test_a_backup_elects_the_most_complete_replica_and_gives_no_number_twice(cluster):
+# The second mark is left by a journal that has rotted.
+@pytest.mark.parametrize("mark", ["backup", "lost-writes"])
+def test_a_backup_elects_the_most_complete_replica_and_gives_no_number_twice(cluster, mark):
     writer = cluster.prepare()
-    back_up(cluster)
+    back_up(cluster, mark)
     cluster.kill("broker-3")
     writer.write_everywhere(count=3)
     produce(cluster, "before")

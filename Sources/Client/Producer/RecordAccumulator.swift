@@ -125,11 +125,11 @@ struct RecordAccumulator {
     else { return count == 0 ? .unknownTopic : .partitionOutOfRange(count: count) }
 
     let slot = topics[index].slots[Int(chosen)]
+    let number = queues[slot].nextNumber
     let appended = queues[slot].append(
       key: key, value: value, headers: headers, timestamp: timestamp, ordinal: recordsCount, sizeMax: sizeMax,
       limits: topics[index].limits, pool: pool, now: now)
     if appended != .noMemory { recordsCount += 1 }
-    let number = queues.span[slot].nextNumber - 1
     switch appended {
     case .added:
       return .appended(slot: slot, number: number, wakesSender: false)

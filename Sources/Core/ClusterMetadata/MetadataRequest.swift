@@ -72,6 +72,10 @@ public enum MetadataReply: Hashable, Sendable {
 
 /// A request to register a broker's process.
 public struct RegisterBroker: Hashable, Sendable {
+  /// The limit for `damaged` and for `unsynced`. A list of this length may have been cut, so that any other replica of the
+  /// broker may have lost everything.
+  public static let logsMax = 50_000
+
   /// The broker's description of itself. Its epoch is ignored.
   public var registration: BrokerRegistration
   /// The cluster recorded in its disk folders; nil if they are new.
@@ -116,7 +120,15 @@ public struct RegisterBroker: Hashable, Sendable {
   func unsynced(_ place: TopicPartition, of topic: Topic) -> LogReach? {
     // Not the broker's last registration: the folder may have failed or been absent during that one.
     let used = topic[place.partition]?.folder(on: registration.id).flatMap { folderUses[$0]?.epoch.rawValue } ?? 0
-    return topic.configuration.flush == .os || max(used, 0) < topic.syncedSince.rawValue ? unsynced[place] : nil
+    return topic.configuration.flush == .os || max(used, 0) < topic.syncedSince.rawValue
+      ? reach(of: place, in: unsynced) : nil
+  }
+
+  /// How far the replica's log reaches, if it may be damaged.
+  func damage(_ place: TopicPartition) -> LogReach? { reach(of: place, in: damaged) }
+
+  private func reach(of place: TopicPartition, in logs: [TopicPartition: LogReach]) -> LogReach? {
+    logs[place] ?? (logs.count < Self.logsMax ? nil : .nothing)
   }
 
   /// The folders that have not seen the last registration they took part in, and so must be older copies. `known` is the

@@ -5,3 +5,11 @@ extension String {
     utf8.count <= count ? self : String(decoding: utf8.prefix(count), as: UTF8.self) + "…"
   }
 }
+
+extension Refusal {
+  /// Refuses a caller's name for something, such as its rack, if it is too long to keep or to quote.
+  public static func checkLength(of name: String, field: String) throws(Refusal) {
+    guard name.utf8.count > 255 else { return }
+    throw Refusal(.invalidRequest, "\(field) has \(name.utf8.count) bytes; at most 255 are allowed", field: field)
+  }
+}

@@ -19,6 +19,14 @@ public struct BatchLookUp: Hashable, Sendable {
   public let epochs: LeaderEpochHistory
   let version: LogVersion
 
+  /// How much `read` takes at a time of small batches. They are verified while they are in the processor's cache.
+  private static let stepBytes = 128 << 10
+
+  /// Where the batches lie at most, unless the first one exceeds `bytesMax`; nil if its position is not known.
+  public var range: Range<Int>? {
+    start.map { $0.position..<$0.position + max(0, min(bytesMax, segment.end.position - $0.position)) }
+  }
+
   /// The result of a lookup.
   public struct Answer: Hashable, Sendable {
     /// The batches; nil if none ends at or before the limit.
@@ -69,6 +77,37 @@ public struct BatchLookUp: Hashable, Sendable {
     let found = FoundBatches(
       start: start, sizeInBytes: place.position - start.position, nextOffset: place.offset, version: version)
     return Answer(batches: found, isIndexWrong: search.foundFault)
+  }
+
+  /// Reads the batches into `memory`, as far as they fit and are intact, so that they need not be read again.
+  ///
+  /// Returns nil if there is none, or the position of the first is not known. `perform` then finds it or tells why not.
+  public func read(
+    from storage: some LogStorage, into memory: UnsafeMutableRawBufferPointer
+  ) throws(LogFailure) -> FoundBatches? {
+    guard let start else { return nil }
+    let room = min(memory.count, segment.end.position - start.position)
+    var filled = 0
+    func bytes(_ range: Range<Int>) throws(LogFailure) -> UnsafeRawBufferPointer? {
+      guard range.upperBound <= room, range.lowerBound == 0 || range.upperBound <= bytesMax else { return nil }
+      if range.upperBound > filled {
+        // With the next header, which tells how much to read then.
+        let end = max(range.upperBound + RecordBatchHeader.byteCount, min(filled + Self.stepBytes, bytesMax))
+        filled += try storage.read(
+          .records(segment.id), at: start.position + filled, into: .init(rebasing: memory[filled..<min(end, room)]))
+      }
+      return range.upperBound <= filled ? UnsafeRawBufferPointer(rebasing: memory[range]) : nil
+    }
+    var (size, next) = (0, start.offset)
+    while let head = try bytes(size..<size + RecordBatchHeader.byteCount),
+      let header = try? RecordBatchHeader(decoding: head), header.baseOffset == next, header.nextOffset > offset,
+      header.nextOffset <= limit, header.leaderEpoch == epochs.epoch(at: next),
+      let batch = try bytes(size..<size + header.sizeInBytes),
+      CRC32C.checksum(of: batch.part(RecordBatchHeader.checkedFrom..<batch.count)) == header.checksum
+    {
+      (size, next) = (size + batch.count, header.nextOffset)
+    }
+    return size == 0 ? nil : FoundBatches(start: start, sizeInBytes: size, nextOffset: next, version: version)
   }
 
   private func damaged(_ place: LogPosition, _ finding: String) -> LogFailure {

@@ -31,6 +31,11 @@ public struct Spares<Object: AnyObject> {
   /// A free object, or else a new one.
   @inlinable public mutating func take(or make: @autoclosure () -> Object) -> Object { take() ?? keep(make()) }
 
+  /// A free object, or else a new one if that displaces none.
+  @inlinable public mutating func takeUnlessFull(or make: @autoclosure () -> Object) -> Object? {
+    take() ?? (isFull ? nil : keep(make()))
+  }
+
   /// Adds an object that is about to be used, and returns it. In a full ring, it displaces the oldest.
   @inlinable public mutating func keep(_ object: Object) -> Object {
     if isFull {

@@ -12,8 +12,8 @@ struct ColdReads {
     var givenUpEnd: Int
   }
 
-  /// How much is read ahead from the disk.
-  static let aheadBytes = 1 << 20
+  /// How much a reader may skip within a run.
+  private static let gapBytesMax = 1 << 20
   /// How much stays cached behind the reader, for others that follow.
   static let keptBytes = 8 << 20
   /// The minimum to evict at once.
@@ -67,6 +67,6 @@ struct ColdReads {
   }
 
   private static func goesOn(_ run: Run, _ range: Range<Int>) -> Bool {
-    range.upperBound > run.end && range.lowerBound <= run.end + aheadBytes
+    range.upperBound > run.end && range.lowerBound <= run.end + gapBytesMax
   }
 }

@@ -21,6 +21,8 @@ public final class DiskThreads: Sendable {
   private let gathering: LoopBound<Gathering>
 
   private static let readBytesMax = 4 << 20
+  /// Less than this is cheaper to read twice than to hold memory for.
+  private static let lookUpBytesMin = 64 << 10
 
   /// State of the current tick. Belongs to the loop.
   private final class Gathering {
@@ -31,6 +33,8 @@ public final class DiskThreads: Sendable {
     /// Memory for batches that are verified and then sent, and for those that are only verified.
     var sendable = Spares<ByteStorage>(countMax: 4)
     var scratch: ByteStorage?
+    /// The same for lookups. They hold theirs for longer, which must not cost the readers of new records.
+    var lookedUp = Spares<ByteStorage>(countMax: 6)
     /// True if memory has been needed since the last `rest`.
     var wasBusy = false
     /// The rules of the log configured last. The next log is likely to share them.
@@ -93,13 +97,20 @@ public final class DiskThreads: Sendable {
     guard count <= Self.readBytesMax else { return nil }
     let gathering = gathering.value
     gathering.wasBusy = true
-    if let free = gathering.sendable.take() { return (free, true) }
-    guard gathering.sendable.isFull else {
-      return (gathering.sendable.keep(ByteStorage(capacity: Self.readBytesMax)), true)
+    if let free = gathering.sendable.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax)) {
+      return (free, true)
     }
     let scratch = gathering.scratch ?? ByteStorage(capacity: Self.readBytesMax)
     gathering.scratch = scratch
     return (scratch, false)
+  }
+
+  /// Memory into which a lookup reads about `count` bytes, and from which they are sent; nil if it is not worth it or
+  /// all is in use. Call it on the loop.
+  func memory(forLookUpOf count: Int) -> ByteStorage? {
+    guard (Self.lookUpBytesMin...Self.readBytesMax).contains(count) else { return nil }
+    gathering.value.wasBusy = true
+    return gathering.value.lookedUp.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
   }
 
   /// Frees the memory that is kept for writing and reading, unless it has been used since the last call. Call it
@@ -109,6 +120,7 @@ public final class DiskThreads: Sendable {
     guard !gathering.wasBusy else { return gathering.wasBusy = false }
     gathering.heads.rest()
     gathering.sendable.removeFree()
+    gathering.lookedUp.removeFree()
     gathering.scratch = nil
     folders.withLock { for folder in $0.values { folder.gathering.value.rest() } }
   }

@@ -12,7 +12,7 @@ public struct FolderUse: Hashable, Sendable {
   public private(set) var epoch: Int64 = -1
   /// The process registered under `epoch`, followed by those that may have registered since, oldest first.
   public private(set) var processes: [UUID128] = []
-  /// The registered process, until it has closed all logs.
+  /// The process that may have written to the logs, until it has closed them all.
   private(set) var writer: UUID128?
 
   static let fileName = "used-by"
@@ -24,6 +24,8 @@ public struct FolderUse: Hashable, Sendable {
 
   /// Adds a process that is about to register. If there are too many, the oldest unconfirmed one is dropped.
   mutating func begin(_ process: UUID128) {
+    // Not only in `confirm`: the process serves even if there is no room or descriptor to note that.
+    writer = process
     guard processes.last != process else { return }
     // The first version held one more.
     while processes.count >= Self.processesMax { processes.remove(at: 1) }
@@ -78,7 +80,7 @@ extension LogFolder {
   /// Records durably that all logs have been closed.
   public func closedAll() throws(LogFailure) { try note { $0.closedAll() } }
 
-  /// True if the last process to register has not closed its logs. They may have lost everything that was not synced:
+  /// True if the last process that tried to register has not closed its logs. They may have lost everything that was not synced:
   /// the machine may have restarted since, or the disk may have failed and been mounted again.
   public var isLeftOpen: Bool { use.writer != nil }
 

@@ -51,6 +51,9 @@ public final class LogFolder: Sendable {
   private let cache: FileCache
   private let decompressor: LogDecompressor?
 
+  /// An empty file that exists from when a journal is found to have rotted until the metadata takes that into account.
+  public static let lostWritesName = "lost-writes"
+
   private static let kind: UInt32 = 0x4e57_4644
   private static let identityName = "folder"
   private static let deletedSuffix = ".deleted"

@@ -1,6 +1,5 @@
 public import Bytes
 public import Model
-internal import RecordBatch
 internal import Runtime
 public import SegmentedLog
 
@@ -46,6 +45,10 @@ extension Payload {
 }
 
 extension FileRange {
+  fileprivate init(_ file: FileReference, _ bytes: Range<Int>) {
+    self.init(file: file, offset: bytes.lowerBound, count: bytes.count)
+  }
+
   fileprivate func contents() throws(LogFailure) -> ByteSlice {
     let storage = ByteStorage(capacity: count)
     let target = UnsafeMutableRawBufferPointer(start: storage.base, count: count)
@@ -86,41 +89,43 @@ extension PartitionLog {
       tail.want()
       return .nothing
     case .outOfRange(let range): return .outOfRange(range)
-    case .lookUp(let search): return .lookUp(search)
+    case .lookUp(let search): return check == .atOnce ? readAtOnce(search, in: search.range) : .lookUp(search)
     case .found(let batches):
       if usesTail, let read = readTail(batches, from: offset, below: limit) { return .read(read) }
       let range = try Self.range(of: batches, files)
-      let payload = !SystemCalls.isInMemory(range) ? nil : check == .none ? .file(range) : verified(batches, at: range)
-      if payload == nil,
+      let bytes = range.offset..<range.offset + range.count
+      if check != .none || !SystemCalls.isInMemory(range),
         case .lookUp(let search) = log.read(
           from: offset, bytesMax: bytesMax, below: limit, hint: batches.first, deleted: deleted, checked: true)
       {
-        return .lookUp(search)
+        return check == .atOnce ? readAtOnce(search, in: bytes) : .lookUp(search)
       }
-      noteRead(batches.start.segment, range.offset..<range.offset + range.count, isCold: false) { place in
-        let isBehindEnd = batches.start.segment == log.end.segment && place >= log.end.position
-        return isBehindEnd || SystemCalls.isInMemory(FileRange(file: range.file, offset: place, count: 1))
-      }
-      return .read(LogRead(batches, in: payload ?? .file(range)))
+      return .read(noted(LogRead(batches, in: .file(range)), from: range.file))
     }
   }
 
-  /// The batches, which must be in the page cache, if they are what was written. Otherwise only a lookup can tell.
-  private func verified(_ batches: FoundBatches, at range: FileRange) -> Payload? {
-    guard let (storage, isSendable) = thread.memory(forReading: range.count) else { return nil }
-    let bytes = UnsafeMutableRawBufferPointer(start: storage.base, count: range.count)
-    guard (try? SystemCalls.read(range.file, at: range.offset, into: bytes, name: "a segment")) == range.count else {
-      return nil
+  /// Does the work of a lookup on the loop, if `bytes` are in the page cache and begin with intact batches.
+  private func readAtOnce(_ search: BatchLookUp, in bytes: Range<Int>?) -> LogReadAnswer {
+    guard let bytes, let file = try? files.open(.records(search.segment.id)),
+      SystemCalls.isInMemory(FileRange(file, bytes)),
+      let (storage, isSendable) = thread.memory(forReading: bytes.count),
+      let batches = try? search.read(from: files, into: .init(start: storage.base, count: bytes.count))
+    else { return .lookUp(search) }
+    let payload: Payload =
+      isSendable
+      ? .bytes(ByteSlice(storage, count: batches.sizeInBytes))
+      : .file(FileRange(file: file, offset: bytes.lowerBound, count: batches.sizeInBytes))
+    return .read(noted(LogRead(batches, in: payload), from: file))
+  }
+
+  /// Notes a read that did not have to wait for the disk, and returns it.
+  private func noted(_ read: LogRead, from file: FileReference) -> LogRead {
+    let segment = read.next.position.segment
+    noteRead(segment, read.position..<read.next.position.position, isCold: false) { place in
+      let isBehindEnd = segment == log.end.segment && place >= log.end.position
+      return isBehindEnd || SystemCalls.isInMemory(FileRange(file: file, offset: place, count: 1))
     }
-    var sequence = RecordBatchSequence(UnsafeRawBufferPointer(bytes))
-    var expected = batches.start.offset
-    while expected < batches.nextOffset {
-      guard let header = sequence.nextIntact(at: expected)?.header, header.leaderEpoch == log.epochs.epoch(at: expected)
-      else { return nil }
-      expected = header.nextOffset
-    }
-    guard sequence.position == range.count, expected == batches.nextOffset else { return nil }
-    return isSendable ? .bytes(ByteSlice(storage, count: range.count)) : .file(range)
+    return read
   }
 
   /// Evicts what a reader of old records has left in the page cache. A read `isCold` if it had to wait for the disk.
@@ -150,13 +155,18 @@ extension PartitionLog {
 
   /// Searches the disk on the reading thread. The result is nil if there is nothing below the limit after all.
   ///
-  /// The batches' checksums have been verified, and the batches are in the page cache afterwards.
+  /// The batches' checksums have been verified, and the batches are in memory or the page cache afterwards.
   public func look(
     up search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     let (files, layout) = (files, log.layout)
+    let memory = thread.memory(forLookUpOf: search.range?.count ?? 0)
     look { (storage) throws(LogFailure) -> (read: LogRead?, isIndexWrong: Bool, cold: Range<Int>?) in
-      let cold = try Self.fetch(search, files)
+      let cold = try Self.coldRange(of: search, files)
+      let room = UnsafeMutableRawBufferPointer(start: memory?.base, count: memory?.capacity ?? 0)
+      if let memory, let batches = try search.read(from: storage, into: room) {
+        return (LogRead(batches, in: .bytes(ByteSlice(memory, count: batches.sizeInBytes))), false, cold)
+      }
       let answer = try search.perform(on: storage)
       guard let batches = answer.batches else { return (nil, answer.isIndexWrong, cold) }
       return (LogRead(batches, in: .file(try Self.range(of: batches, files))), answer.isIndexWrong, cold)
@@ -173,14 +183,10 @@ extension PartitionLog {
     }
   }
 
-  /// Starts reading ahead from the disk. Returns the range that will be read if it was not in memory, otherwise nil.
-  private static func fetch(_ search: BatchLookUp, _ files: PartitionFiles) throws(LogFailure) -> Range<Int>? {
-    guard let start = search.start?.position else { return nil }
-    let count = min(search.bytesMax, search.segment.end.position - start)
-    let file = try files.open(.records(search.segment.id))
-    guard count > 0, !SystemCalls.isInMemory(FileRange(file: file, offset: start, count: count)) else { return nil }
-    SystemCalls.fetch(file, start..<start + count + ColdReads.aheadBytes)
-    return start..<start + count
+  /// What a lookup is about to read, if that is known and not in memory.
+  private static func coldRange(of search: BatchLookUp, _ files: PartitionFiles) throws(LogFailure) -> Range<Int>? {
+    guard let bytes = search.range else { return nil }
+    return SystemCalls.isInMemory(FileRange(try files.open(.records(search.segment.id)), bytes)) ? nil : bytes
   }
 
   private func lookAgain(

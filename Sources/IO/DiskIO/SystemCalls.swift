@@ -156,12 +156,6 @@ enum SystemCalls {
     range.file.withDescriptor { newswire_is_cached($0, Int64(range.offset), range.count) != 0 }
   }
 
-  /// Starts reading these bytes into the page cache, without waiting.
-  static func fetch(_ file: FileReference, _ range: Range<Int>) {
-    // Errors do not matter: the read itself will fetch the data.
-    _ = file.withDescriptor { posix_fadvise($0, off_t(range.lowerBound), off_t(range.count), POSIX_FADV_WILLNEED) }
-  }
-
   /// Evicts these bytes from the page cache.
   static func letGoOfCached(_ file: FileReference, _ range: Range<Int>) {
     // Errors do not matter: the data just stays cached.

@@ -1,3 +1,4 @@
+internal import CShims
 internal import CUV
 internal import Glibc
 internal import Model
@@ -87,6 +88,8 @@ public final class ConnectAttempt {
     var address = candidates.removeFirst()
     let socket = TCPSocket(loop: loop)
     self.socket = socket
+    let opened = socket.adopt(newswire_tcp_socket(&address, 0))
+    guard opened >= 0 else { return connected(opened) }
     let request = UnsafeMutablePointer<uv_connect_t>.allocate(capacity: 1)
     request.pointee.data = Unmanaged.passRetained(self).toOpaque()
     let result = withUnsafePointer(to: &address) { pointer in

@@ -23,8 +23,7 @@ public final class AcceptedConnection: Sendable {
     let descriptor = take()
     guard descriptor >= 0 else { return nil }
     let socket = TCPSocket(loop: loop)
-    guard uv_tcp_open(socket.handle, descriptor) >= 0 else {
-      close(descriptor)
+    guard socket.adopt(descriptor) >= 0 else {
       socket.close()
       return nil
     }

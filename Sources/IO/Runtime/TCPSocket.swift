@@ -1,5 +1,6 @@
 internal import CShims
 internal import CUV
+internal import Glibc
 internal import Model
 
 /// Receives a socket's events, on the socket's loop.
@@ -56,6 +57,14 @@ public final class TCPSocket {
   deinit {
     handle.deallocate()
     request.deallocate()
+  }
+
+  /// Takes over a descriptor, or passes on the negative errno given in its place. Closes it if that fails.
+  func adopt(_ descriptor: Int32) -> Int32 {
+    guard descriptor >= 0 else { return descriptor }
+    let result = uv_tcp_open(handle, descriptor)
+    if result < 0 { Glibc.close(descriptor) }
+    return result
   }
 
   /// Disables Nagle's algorithm and enables keepalive.

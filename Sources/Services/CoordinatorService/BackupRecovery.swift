@@ -1,21 +1,24 @@
 internal import ClusterMetadata
+internal import DiskIO
 internal import Glibc
 internal import Model
 internal import Node
 internal import Observability
 
-/// The file with which an operator marks a coordinator's data folder as a backup.
+/// The files that say that a coordinator's metadata may be older than what it has told others: an operator's mark on a
+/// backup, and that of a rotten journal.
 struct BackupMark: Sendable {
-  private let path: String
+  private let paths: [String]
 
-  init(in folder: String) { path = folder + "/backup" }
+  init(in folder: String) { paths = ["backup", LogFolder.lostWritesName].map { "\(folder)/\($0)" } }
 
-  var isPresent: Bool { access(path, F_OK) == 0 }
+  var isPresent: Bool { paths.contains { access($0, F_OK) == 0 } }
 
-  /// Call it once the recovery is in the metadata. If the file stays, the next start recovers once more.
+  /// Call it once the recovery is in the metadata. If a file stays, the next start recovers once more.
   func remove(_ logger: Logger) {
-    guard unlink(path) != 0, errno != ENOENT else { return }
-    logger.warning("file not removed; delete it by hand", ["file": "\(path)"])
+    for path in paths where unlink(path) != 0 && errno != ENOENT {
+      logger.warning("file not removed; delete it by hand", ["file": "\(path)"])
+    }
   }
 }
 

@@ -53,6 +53,10 @@ final class MetadataLog {
   static func open(folder path: String, loop: EventLoop, logger: Logger) async throws -> LoopBound<Restored> {
     var random = SystemRandom()
     let folder = try LogFolder(path: path, random: &random)
+    if folder.hasLostWrites {
+      logger.error(
+        "journal damaged: the metadata may lack its last changes, and counts as a backup", ["folder": "\(path)"])
+    }
     var configuration = LogConfiguration()
     configuration.retentionAge = nil
     configuration.checkpointBytes = checkpointBytes

@@ -35,7 +35,7 @@ extension Draft {
     for (place, state) in image.partitions(on: asked.id) {
       let isOlder = state.folder(on: asked.id).map(older.contains) ?? !older.isEmpty
       let unsynced = image.topic(place.topic).flatMap { request.unsynced(place, of: $0) }
-      noteReturn(place, state, of: asked.id, damage: isOlder ? .nothing : request.damaged[place], unsynced: unsynced)
+      noteReturn(place, state, of: asked.id, damage: isOlder ? .nothing : request.damage(place), unsynced: unsynced)
     }
     return .init(
       epoch: registration.epoch, cluster: cluster, olderFolders: older, absentFolders: missedFolders(of: asked.id))

@@ -88,10 +88,8 @@ extension ActiveShard {
   }
 
   private func checkTexts(_ heartbeat: GroupHeartbeat) throws(Refusal) {
-    let texts = [("rack", heartbeat.rack ?? ""), ("client_id", heartbeat.clientName)]
-    for (field, text) in texts where text.utf8.count > 255 {
-      throw Refusal(.invalidRequest, "\(field) has \(text.utf8.count) bytes; at most 255 are allowed", field: field)
-    }
+    try Refusal.checkLength(of: heartbeat.rack ?? "", field: "rack")
+    try Refusal.checkLength(of: heartbeat.clientName, field: "client_id")
     let topicCount = heartbeat.subscription?.count ?? 0
     guard topicCount <= policy.subscriptionMax else {
       throw Refusal(

@@ -18,7 +18,8 @@ struct BenchOptions: Sendable {
     "clients", .integer(1...1000),
     help: "number of clients, each with its own connections, that the producers share; default: one per core")
   private static let warmUpOption = CommandOption(
-    "warm-up", .integer(0...1_000_000_000), help: "records sent before the measurement; default: a tenth of it")
+    "warm-up", .integer(0...1_000_000_000),
+    help: "records sent before the measurement; default: a tenth of --records, for at most a tenth of --seconds")
   private static let secondsOption = CommandOption(
     "seconds", .integer(1...86_400), help: "stop after this time, even if not all records have been sent")
   private static let brokerOption = CommandOption<Int32>(

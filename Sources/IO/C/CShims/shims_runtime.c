@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <string.h>
@@ -22,11 +23,25 @@ int newswire_eventfd(void) {
   return fd < 0 ? -errno : fd;
 }
 
+static int is_loopback(const struct sockaddr *address) {
+  if (address->sa_family == AF_INET6) return IN6_IS_ADDR_LOOPBACK(&((const struct sockaddr_in6 *)address)->sin6_addr);
+  return ntohl(((const struct sockaddr_in *)address)->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
+int newswire_tcp_socket(const void *address, int flags) {
+  const struct sockaddr *sa = address;
+  int fd = socket(sa->sa_family, SOCK_STREAM | SOCK_CLOEXEC | flags, 0);
+  if (fd < 0) return -errno;
+  // Every kernel has Reno and lets everybody choose it. It must come before the handshake, or BBR's pacing stays on.
+  if (is_loopback(sa)) setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "reno", strlen("reno"));
+  return fd;
+}
+
 int newswire_listen_tcp(const void *address, size_t length, int backlog) {
   const struct sockaddr *sa = address;
   int one = 1;
-  int fd = socket(sa->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) return -errno;
+  int fd = newswire_tcp_socket(address, SOCK_NONBLOCK);
+  if (fd < 0) return fd;
   if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
       bind(fd, sa, (socklen_t)length) != 0 || listen(fd, backlog) != 0) {
     int error = errno;

@@ -220,9 +220,14 @@ final class Journal: Sendable {
   private func settle(_ half: Int, _ epoch: UInt64) {
     let outcome = Result { () throws(LogFailure) in try SystemCalls.syncDisk(descriptors.settling, folder: folder) }
     state.withLock { state in
-      switch outcome {
-      case .success: if state.halves[half].epoch == epoch { state.halves[half].isSettled = true }
-      case .failure(let failure): state.failure = failure
+      do throws(LogFailure) {
+        try outcome.get()
+        guard state.failure == nil, state.halves[half].epoch == epoch else { return }
+        state.halves[half].isSettled = true
+        // Or a torn first write of the next turn would look like rot among the groups of this one.
+        try clear(&state.halves[half])
+      } catch {
+        if !error.isPassing || !state.halves[half].isSettled { state.failure = error }
       }
     }
   }
@@ -294,7 +299,8 @@ final class Journal: Sendable {
     empty.withUnsafeMutableBytes { JournalGroup.lay([], epoch: .random(in: .min ... .max), in: $0) }
     try file.withDescriptor { [half] (descriptor) throws(LogFailure) in
       do throws(LogFailure) {
-        try SystemCalls.write(descriptor, empty, at: 0, file: half.path)
+        // Only one sector changes, so that this cannot be torn.
+        try SystemCalls.write(descriptor, Array(empty[..<JournalGroup.headBytes]), at: 0, file: half.path)
       } catch {
         guard error.isPassing else { throw error }
         try SystemCalls.cut(descriptor, to: 0, file: half.path)

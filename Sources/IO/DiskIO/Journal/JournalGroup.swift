@@ -24,9 +24,10 @@ struct JournalPiece {
 struct JournalGroup {
   /// Groups are aligned to this size, so that no write touches a block covered by an earlier sync.
   static let blockBytes = 4096
+  /// The length of a group without pieces, before it is padded.
+  static let headBytes = 28
   private static let kind: UInt32 = 0x4e57_4a47
   private static let version: UInt16 = 1
-  private static let headBytes = 28
   private static let pieceBytes = 44
 
   /// Drawn anew whenever the journal's file is restarted. Groups left over from earlier epochs are ignored.

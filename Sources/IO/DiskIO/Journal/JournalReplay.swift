@@ -7,8 +7,7 @@ internal import SegmentedLog
 enum JournalReplay {
   /// The prefix of all journal file names.
   static let prefix = "journal-"
-  /// An empty file that exists from when a journal is found to have rotted until the coordinator knows it.
-  private static let lossName = "lost-writes"
+  private static let lossName = LogFolder.lostWritesName
 
   static func hasNotedLoss(in folder: String) -> Bool { access("\(folder)/\(lossName)", F_OK) == 0 }
 
@@ -49,7 +48,8 @@ enum JournalReplay {
       let group = JournalGroup(rest)
       // Only the last group can be unfinished. Epochs are random, so one that is nearly the same has rotted itself.
       if let group, position > intactEnd, isHeadLost || (group.epoch ^ epoch).nonzeroBitCount <= 8 { hasRotted = true }
-      guard let group, group.epoch == epoch else {
+      // A sector of zeros names epoch 0, and so can a record that poses as a group.
+      guard let group, group.epoch == epoch, epoch != 0 else {
         position += JournalGroup.blockBytes
         continue
       }

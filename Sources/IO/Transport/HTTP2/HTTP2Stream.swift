@@ -41,6 +41,7 @@ final class HTTP2Stream {
   private(set) var isPaused = false
   /// True while the handler is not done with the last message. Not even the end is delivered then.
   private var isHeld = false
+  private var isWanted: Bool { !isPaused && !isHeld }
 
   // Sending.
   private var outbound = OutboundQueue()
@@ -326,7 +327,7 @@ final class HTTP2Stream {
   func detach() { session = nil }
 
   private func deliver(_ message: ByteSlice, _ isCompressed: Bool) {
-    guard isPaused || isHeld || isDelivering || !waiting.isEmpty else {
+    guard !isWanted || isDelivering || !waiting.isEmpty else {
       handler?.messageReceived(message, isCompressed: isCompressed)
       return
     }
@@ -348,13 +349,13 @@ final class HTTP2Stream {
     guard !isDelivering else { return }
     isDelivering = true
     let current = generation
-    while !isPaused, !isHeld, !isDiscarding, let next = waiting.popFirst() {
+    while isWanted, !isDiscarding, let next = waiting.popFirst() {
       handler?.messageReceived(next.message, isCompressed: next.isCompressed)
       if generation != current { return }
     }
     isDelivering = false
     guard !isDiscarding else { return }
-    if waiting.isEmpty, endHasCome, !isPaused, !isHeld { tellEnd() }
+    if waiting.isEmpty, endHasCome, isWanted { tellEnd() }
     if generation == current { credit() }
   }
 
@@ -367,7 +368,7 @@ final class HTTP2Stream {
   /// Returns flow-control credit for processed data, in steps large enough to be worth a frame.
   private func credit() {
     guard let session, isOpen, uncredited > 0 else { return }
-    guard isDiscarding || (!isPaused && !isHeld && waiting.isEmpty) else { return }
+    guard isDiscarding || (isWanted && waiting.isEmpty) else { return }
     guard uncredited >= session.limits.streamWindowBytes / 4 else { return }
     session.consume(id, uncredited)
     uncredited = 0

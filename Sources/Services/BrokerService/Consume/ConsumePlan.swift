@@ -26,7 +26,7 @@ struct ConsumePlan: Sendable {
 
   init(_ request: NewswireV1.ConsumeRequest, _ image: MetadataImage) throws(Refusal) {
     try Self.check(partitionCount: request.partitions.count)
-    try Self.check(rack: request.rack)
+    try Refusal.checkLength(of: request.rack, field: "rack")
     wishes = ReadWishes(
       isStructured: try Self.isStructured(request.form), bytesMax: try Self.bytesMax(request.maxBytes),
       untilEnd: request.untilEnd,
@@ -73,13 +73,6 @@ struct ConsumePlan: Sendable {
       throw Refusal(
         .invalidRequest, "\(partitionCount) partitions are given; 1 to \(partitionsMax) are allowed",
         field: "partitions")
-    }
-  }
-
-  /// Refuses a name that no broker's rack can have.
-  static func check(rack: String) throws(Refusal) {
-    guard rack.utf8.count <= 255 else {
-      throw Refusal(.invalidRequest, "rack has \(rack.utf8.count) bytes; at most 255 are allowed", field: "rack")
     }
   }
 

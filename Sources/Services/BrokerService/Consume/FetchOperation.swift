@@ -68,7 +68,7 @@ final class FetchOperation: CursorOwner {
 
   private func begin() throws(Refusal) {
     try ConsumePlan.check(partitionCount: request.partitions.count)
-    try ConsumePlan.check(rack: request.rack)
+    try Refusal.checkLength(of: request.rack, field: "rack")
     guard request.minBytes >= 0 else {
       throw Refusal(.invalidRequest, "min_bytes is \(request.minBytes)", field: "min_bytes")
     }

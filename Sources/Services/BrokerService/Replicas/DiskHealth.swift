@@ -19,11 +19,9 @@ final class DiskHealth: Sendable {
     var hanging: Set<UUID128> = []
     var damaged: [TopicPartition: ReplicaDamage] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
-    var shortened: [NewswireInternalV1.DamagedLog] = []
+    var shortened: [TopicPartition: LogReach] = [:]
   }
 
-  /// The coordinator accepts no more at once.
-  private static let toldMax = 50_000
   private let state = Mutex(State())
   private let changed = Mutex<(@Sendable () -> Void)?>(nil)
   private let logger: Logger
@@ -35,9 +33,8 @@ final class DiskHealth: Sendable {
 
   /// Notes what was found when the replicas were opened.
   func take(_ found: [FoundReplica<OpenedLog>], in folders: [LogFolder]) {
-    func ends(in folders: [LogFolder]) -> [NewswireInternalV1.DamagedLog] {
-      let reaches = FoundReplica.reaches(among: found.lazy.filter { copy in folders.contains { $0.id == copy.folder } })
-      return reaches.map { Self.wire($0, $1, .zero) }
+    func ends(in folders: [LogFolder]) -> [TopicPartition: LogReach] {
+      FoundReplica.reaches(among: found.lazy.filter { copy in folders.contains { $0.id == copy.folder } })
     }
     let rotten = folders.filter(\.hasLostWrites)
     for folder in rotten {
@@ -46,7 +43,9 @@ final class DiskHealth: Sendable {
         ["folder": "\(folder.path)"])
     }
     state.withLock { state in
-      state.unsynced = Array(ends(in: folders.filter(\.isLeftOpen)).prefix(Self.toldMax))
+      state.unsynced = ends(in: folders.filter(\.isLeftOpen)).prefix(RegisterBroker.logsMax).map {
+        Self.wire($0, $1, .zero)
+      }
       state.shortened = ends(in: rotten)
     }
     for replica in found {
@@ -155,14 +154,16 @@ final class DiskHealth: Sendable {
     let logs = damaged.sorted { $0.key < $1.key }.map { place, damage in
       Self.wire(place, damage.found.end, damage.found.leaderEpoch)
     }
-    return Array((logs + shortened).prefix(Self.toldMax))
+    // Each only once: the coordinator tells a list that was cut by the number of its replicas.
+    let others = shortened.filter { damaged[$0.key] == nil }.map { Self.wire($0, $1, .zero) }
+    return Array((logs + others).prefix(RegisterBroker.logsMax))
   }
 
   /// The logs that the last process has not closed. Reported until the process has registered.
   var unsyncedLogs: [NewswireInternalV1.DamagedLog] { state.withLock { $0.unsynced } }
 
   /// Called when the process has registered.
-  func registered() { state.withLock { ($0.unsynced, $0.shortened) = ([], []) } }
+  func registered() { state.withLock { ($0.unsynced, $0.shortened) = ([], [:]) } }
 
   private static func wire(
     _ place: TopicPartition, _ end: LogReach, _ leaderEpoch: LeaderEpoch

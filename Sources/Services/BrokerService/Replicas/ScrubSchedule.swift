@@ -9,13 +9,11 @@ struct ScrubSchedule {
   private var passes: [TopicPartition: Instant] = [:]
   /// The replicas due for a pass, the next one last. Sorted once per round instead of for each of thousands.
   private var waiting: [TopicPartition] = []
-  /// The replica being scrubbed, and how far the pass has got.
-  private(set) var current: (place: TopicPartition, behind: SegmentCheck.CheckedPlace?)?
-  /// The number of bytes that the current pass may still read; nil before its first read.
-  private var bytesLeft: Int?
+  /// The replica being scrubbed, how far the pass has got, and how much it may still read (nil before its first read).
+  private(set) var current: (place: TopicPartition, behind: SegmentCheck.CheckedPlace?, bytesLeft: Int?)?
 
   /// True if the pass has read more than the log held when it began. It might never catch up with a log that grows.
-  var hasReadEnough: Bool { bytesLeft.map { $0 < 0 } ?? false }
+  var hasReadEnough: Bool { (current?.bytesLeft ?? 0) < 0 }
 
   init(interval: Duration) { self.interval = interval }
 
@@ -25,7 +23,7 @@ struct ScrubSchedule {
     dropGone(places)
     if waiting.isEmpty { putInOrder(places, now) }
     guard let chosen = waiting.popLast() else { return nil }
-    (current, bytesLeft) = ((chosen, nil), nil)
+    current = (chosen, nil, nil)
     return chosen
   }
 
@@ -48,8 +46,7 @@ struct ScrubSchedule {
 
   /// Notes how far the current pass has got by reading `bytes` of a log that now has `logBytes`.
   mutating func reached(_ place: SegmentCheck.CheckedPlace, reading bytes: Int, of logBytes: Int) {
-    current?.behind = place
-    bytesLeft = (bytesLeft ?? logBytes) - bytes
+    current = current.map { ($0.place, place, ($0.bytesLeft ?? logBytes) - bytes) }
   }
 
   /// Ends the current pass, because the replica has been read completely or cannot be read any further.

@@ -12,7 +12,7 @@ struct LifecycleCalls {
   let view: MetadataView
   let progress: MetadataProgress
   /// The maximum number of partitions or folders in each list of a request.
-  private static let partitionsMax = 50_000
+  private static let partitionsMax = RegisterBroker.logsMax
 
   func register(on router: inout Router) {
     router.unary(NewswireInternalV1.BrokerLifecycle.registerBroker) { [self] request, context in

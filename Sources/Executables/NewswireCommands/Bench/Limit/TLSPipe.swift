@@ -1,4 +1,5 @@
 internal import COpenSSL
+internal import CShims
 internal import Glibc
 internal import Model
 internal import Runtime
@@ -93,9 +94,9 @@ struct TLSPipe: Sendable {
 
   private func send(_ port: UInt16, from source: Int32?) throws -> Double {
     defer { if let source { close(source) } }
-    let socket = Glibc.socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    defer { close(socket) }
     var address = loopback(port)
+    let socket = newswire_tcp_socket(&address, 0)
+    defer { close(socket) }
     let connected = withUnsafePointer(to: &address) {
       $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
         connect(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
@@ -154,8 +155,8 @@ struct TLSPipe: Sendable {
   // MARK: The system
 
   private func listen() throws -> (Int32, UInt16) {
-    let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     var address = loopback(0)
+    let listener = newswire_tcp_socket(&address, 0)
     var length = socklen_t(MemoryLayout<sockaddr_in>.size)
     let isListening = withUnsafeMutablePointer(to: &address) {
       $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
