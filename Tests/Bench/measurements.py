@@ -43,7 +43,7 @@ def start(settings, figures):
                 role = node.rpartition("-")[0]
                 bound = ("<", 30) if role == "broker" else ("<", 40)
                 figures.add(f"memory at rest, {role}, apart from page cache", memory_megabytes(process.pid), "MB", bound)
-                figures.add(f"memory at rest, {role}, with it", memory_megabytes(process.pid, "VmRSS"), "MB")
+                figures.add(f"memory at rest, {role}, with it", memory_megabytes(process.pid, "VmRSS"), "MB", bound)
             used = sum(processor_seconds(process.pid) for process in processes) - sum(before)
             figures.add("processor time at rest, all three", used / 2 * 100, "% of a core", ("<", 2))
         finally:

@@ -98,17 +98,30 @@ struct ColdReadTests {
     try await log.close()
   }
 
-  @Test("whoever reads old records through leaves few of them in memory")
-  func wake() async throws {
+  @Test("whoever reads old records through leaves few of them in memory", arguments: [false, true])
+  func wake(isReopened: Bool) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
-    let log = try await bench.open(bench.folder())
+    let folder = try bench.folder()
+    var log = try await bench.open(folder)
     let content = try batch(1, bytes: 1_000_000)
     for _ in 0..<12 { _ = try await log.append([[UInt8]](repeating: content, count: 8)) }
+    if isReopened {
+      try await log.close()
+      log = try await bench.open(folder)
+    }
     let path = bench.file(Self.segment)
     let isForgotten = try forget(path)
-    for offset in 0..<96 {
-      #expect(try await log.read(Int64(offset), bytesMax: content.count) == stamped(content, Int64(offset)))
+    var hint: BatchPlace?
+    for offset in Int64(0)..<96 {
+      let answer = try await log.answers { [hint] log, completion in
+        log.read(
+          from: Offset(offset), bytesMax: content.count, below: log.writtenEndOffset, hint: hint, completion: completion
+        )
+      }
+      guard case .read(let read) = answer else { throw LogFailure.closed }
+      #expect(try read.batches.contents().array == stamped(content, offset))
+      hint = read.next
     }
     if isForgotten { #expect(try bytesInMemory(path) < 32 << 20) }
     try await log.close()

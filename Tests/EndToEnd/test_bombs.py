@@ -226,3 +226,13 @@ def test_while_bombs_come_and_are_read_others_are_served_and_memory_is_bounded(c
         calm.join()
     assert waits and max(waits) < 5
     assert peak_bytes(cluster.pid("broker-1")) < 700 * MIB
+
+
+def test_the_command_line_prints_an_answer_that_holds_much_piece_by_piece(cluster, topic):
+    for _ in range(8):
+        produce(cluster, topic, bomb("zstd", 20, 3 * MIB))
+    command = cluster.begin("consume", topic, "--from", "beginning", "--until-end")
+    assert len(command.stdout.read(8 * 60 * MIB - 3 * MIB)) > 400 * MIB
+    peak = peak_bytes(command.pid)
+    command.communicate(timeout=30)
+    assert peak < 300 * MIB

@@ -39,7 +39,7 @@ public struct ConsumedBatch: Sendable {
     get throws {
       var cursor = RecordCursor(self)
       var records: [ConsumedRecord] = []
-      while let record = try cursor.next() { records.append(ConsumedRecord(record, partition, progress)) }
+      while let record = try cursor.next() { records.append(ConsumedRecord(record, partition, progress, leaderEpoch)) }
       return records
     }
   }
@@ -52,10 +52,12 @@ public struct ConsumedBatch: Sendable {
 }
 
 extension ConsumedRecord {
-  init(_ record: borrowing LentRecord, _ partition: TopicPartition, _ progress: PartitionProgress?) {
+  init(
+    _ record: borrowing LentRecord, _ partition: TopicPartition, _ progress: PartitionProgress?, _ leaderEpoch: Int32
+  ) {
     self.init(
       topic: partition.topic, partition: partition.partition, offset: record.offset, timestamp: record.timestamp,
       key: record.key.map { Array($0) }, value: record.value.map { Array($0) }, headers: record.headers,
-      ownership: Ownership(progress: progress))
+      ownership: Ownership(progress: progress, leaderEpoch: leaderEpoch))
   }
 }

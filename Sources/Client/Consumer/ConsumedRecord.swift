@@ -21,6 +21,8 @@ public struct ConsumedRecord: Hashable, Sendable {
   /// The assignment under which a group member has read the record. It plays no part in comparing records.
   struct Ownership: Hashable {
     var progress: PartitionProgress?
+    /// The epoch of the leader that served the record.
+    var leaderEpoch = Int32.max
 
     static func == (_: Self, _: Self) -> Bool { true }
     func hash(into _: inout Hasher) {}

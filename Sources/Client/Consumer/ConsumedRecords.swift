@@ -93,7 +93,7 @@ public struct ConsumedRecords: AsyncSequence, Sendable {
       }
       if let record = try cursor!.next() {
         latestOffset = record.offset
-        return ConsumedRecord(record, partition, progress)
+        return ConsumedRecord(record, partition, progress, leaderEpoch)
       }
       // Compaction may have removed the records at the end of the batch.
       progress?.advance(to: batchEnd, leaderEpoch: leaderEpoch)

@@ -96,10 +96,10 @@ final class RecordQueue: Sendable {
   }
 
   /// Leaves out records that were delivered and processed, even if their reader has not said so.
-  func skip(_ partition: TopicPartition, before offset: Int64) {
+  func skip(_ partition: TopicPartition, before offset: Int64, leaderEpoch: Int32) {
     state.withLock { state in
       func trim(_ batch: inout ConsumedBatch) {
-        if batch.partition == partition { batch.firstOffset = max(batch.firstOffset, offset) }
+        if batch.partition == partition { batch.skip(before: offset, leaderEpoch: leaderEpoch) }
       }
       if state.inHands != nil { trim(&state.inHands!) }
       state.batches.update(trim)
@@ -155,11 +155,16 @@ final class RecordQueue: Sendable {
 }
 
 extension ConsumedBatch {
+  /// Leaves out what was read up to `offset` from a leader. A later one may have other records at the same offsets.
+  fileprivate mutating func skip(before offset: Int64, leaderEpoch: Int32) {
+    if self.leaderEpoch <= leaderEpoch { firstOffset = max(firstOffset, offset) }
+  }
+
   /// The part of the batch that has not been processed; nil if there is none or the partition has been revoked.
   fileprivate var rest: ConsumedBatch? {
     guard !(progress?.isRevoked ?? false) else { return nil }
     var rest = self
-    rest.firstOffset = max(firstOffset, progress?.processed?.offset ?? 0)
+    if let processed = progress?.processed { rest.skip(before: processed.offset, leaderEpoch: processed.leaderEpoch) }
     return rest.firstOffset < nextOffset ? rest : nil
   }
 }

@@ -409,7 +409,7 @@ final class GroupSession {
           NewswireError(.partitionNotAssigned, "the member has lost partition \(partition) since it read the record")))
     }
     commit([partition: Offset(next: next)]) { [queue] result in
-      if case .success = result { queue.skip(partition, before: next) }
+      if case .success = result { queue.skip(partition, before: next, leaderEpoch: record.ownership.leaderEpoch) }
       done(result)
     }
   }

@@ -50,11 +50,14 @@ struct PartitionQueue {
   /// The result of adding a record.
   enum Appended { case added, addedAndSealed, opened, noMemory }
 
-  /// Adds a record to the open batch, opening one if necessary. `sizeMax` bounds the record's encoded size.
+  /// Adds a record to the open batch, opening one if necessary. `sizeMax` bounds the record's encoded size. Sets `number`
+  /// to the record's: asking for it would copy the whole queue out of its array.
   mutating func append(
     key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, headers: [RecordHeader], timestamp: Timestamp,
-    ordinal: Int64, sizeMax: Int, limits: RecordAccumulator.Limits, pool: BufferPool, now: () -> Instant
+    ordinal: Int64, sizeMax: Int, limits: RecordAccumulator.Limits, pool: BufferPool, now: () -> Instant,
+    number: inout Int64
   ) -> Appended {
+    number = nextNumber
     var hasSealed = false
     if open != nil {
       if write(key, value, headers, timestamp, limits) { return .added }

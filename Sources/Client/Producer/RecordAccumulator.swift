@@ -125,10 +125,10 @@ struct RecordAccumulator {
     else { return count == 0 ? .unknownTopic : .partitionOutOfRange(count: count) }
 
     let slot = topics[index].slots[Int(chosen)]
-    let number = queues[slot].nextNumber
+    var number: Int64 = 0
     let appended = queues[slot].append(
       key: key, value: value, headers: headers, timestamp: timestamp, ordinal: recordsCount, sizeMax: sizeMax,
-      limits: topics[index].limits, pool: pool, now: now)
+      limits: topics[index].limits, pool: pool, now: now, number: &number)
     if appended != .noMemory { recordsCount += 1 }
     switch appended {
     case .added:

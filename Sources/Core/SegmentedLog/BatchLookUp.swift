@@ -81,9 +81,12 @@ public struct BatchLookUp: Hashable, Sendable {
 
   /// Reads the batches into `memory`, as far as they fit and are intact, so that they need not be read again.
   ///
-  /// Returns nil if there is none, or the position of the first is not known. `perform` then finds it or tells why not.
+  /// `source` fills a buffer from a position in the segment, and returns how many bytes it had.
+  ///
+  /// Returns nil if there is no such batch, or its position is not known. `perform` then finds it or tells why not.
   public func read(
-    from storage: some LogStorage, into memory: UnsafeMutableRawBufferPointer
+    into memory: UnsafeMutableRawBufferPointer,
+    from source: (Int, UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
   ) throws(LogFailure) -> FoundBatches? {
     guard let start else { return nil }
     let room = min(memory.count, segment.end.position - start.position)
@@ -93,8 +96,7 @@ public struct BatchLookUp: Hashable, Sendable {
       if range.upperBound > filled {
         // With the next header, which tells how much to read then.
         let end = max(range.upperBound + RecordBatchHeader.byteCount, min(filled + Self.stepBytes, bytesMax))
-        filled += try storage.read(
-          .records(segment.id), at: start.position + filled, into: .init(rebasing: memory[filled..<min(end, room)]))
+        filled += try source(start.position + filled, .init(rebasing: memory[filled..<min(end, room)]))
       }
       return range.upperBound <= filled ? UnsafeRawBufferPointer(rebasing: memory[range]) : nil
     }

@@ -33,7 +33,7 @@ public enum ReadPlan: Sendable {
   case nothing
   /// Read these batches.
   case found(FoundBatches)
-  /// The position is not in memory: perform this lookup outside the event loop.
+  /// The position is not in memory: a lookup has to find the batches.
   case lookUp(BatchLookUp)
   /// The offset is outside the log, which has this range.
   case outOfRange(Range<Offset>)

@@ -15,10 +15,10 @@ public struct Spares<Object: AnyObject> {
   /// True if `keep` would displace another object.
   @inlinable public var isFull: Bool { ring.count == countMax }
 
-  /// A free object as its last user has left it; nil if neither the latest nor the three oldest are free.
-  @inlinable public mutating func take() -> Object? {
+  /// A free object as its last user has left it; nil if there is none among `count`, the latest and the oldest.
+  @inlinable public mutating func take(among count: Int = 4) -> Object? {
     var index = latest
-    for _ in 0..<min(ring.count, 4) {
+    for _ in 0..<min(ring.count, count) {
       if isKnownUniquelyReferenced(&ring[index]) {
         latest = index
         return ring[index]
@@ -33,7 +33,7 @@ public struct Spares<Object: AnyObject> {
 
   /// A free object, or else a new one if that displaces none.
   @inlinable public mutating func takeUnlessFull(or make: @autoclosure () -> Object) -> Object? {
-    take() ?? (isFull ? nil : keep(make()))
+    take(among: countMax) ?? (isFull ? nil : keep(make()))
   }
 
   /// Adds an object that is about to be used, and returns it. In a full ring, it displaces the oldest.

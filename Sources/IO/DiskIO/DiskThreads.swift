@@ -20,9 +20,8 @@ public final class DiskThreads: Sendable {
   /// Operations collected in this tick.
   private let gathering: LoopBound<Gathering>
 
-  private static let readBytesMax = 4 << 20
-  /// Less than this is cheaper to read twice than to hold memory for.
-  private static let lookUpBytesMin = 64 << 10
+  /// The size of the memory for reading batches: more than a reader usually gets.
+  static let readBytesMax = 4 << 20
 
   /// State of the current tick. Belongs to the loop.
   private final class Gathering {
@@ -30,11 +29,10 @@ public final class DiskThreads: Sendable {
     var folders: [FolderThreads] = []
     /// Memory for stamped batch headers.
     let heads = ByteCutter()
-    /// Memory for batches that are verified and then sent, and for those that are only verified.
-    var sendable = Spares<ByteStorage>(countMax: 4)
+    /// Memory for batches that are verified and then sent. Readers of old records hold theirs for longer, which must not
+    /// cost those of new ones.
+    var sendable = (new: Spares<ByteStorage>(countMax: 4), old: Spares<ByteStorage>(countMax: 6))
     var scratch: ByteStorage?
-    /// The same for lookups. They hold theirs for longer, which must not cost the readers of new records.
-    var lookedUp = Spares<ByteStorage>(countMax: 6)
     /// True if memory has been needed since the last `rest`.
     var wasBusy = false
     /// The rules of the log configured last. The next log is likely to share them.
@@ -90,27 +88,21 @@ public final class DiskThreads: Sendable {
     gathering.folders.removeAll(keepingCapacity: true)
   }
 
-  /// Memory for reading `count` bytes; nil for more than a reader usually gets. Call it on the loop.
-  ///
-  /// Unless it `isSendable`, it is valid only until the next call. That keeps slow readers from holding much memory.
-  func memory(forReading count: Int) -> (storage: ByteStorage, isSendable: Bool)? {
-    guard count <= Self.readBytesMax else { return nil }
+  /// Memory from which old or new batches are sent; nil if all is in use. That keeps slow readers from holding much of
+  /// it. Call it on the loop.
+  func memory(forSendingOld areOld: Bool) -> ByteStorage? {
     let gathering = gathering.value
     gathering.wasBusy = true
-    if let free = gathering.sendable.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax)) {
-      return (free, true)
-    }
-    let scratch = gathering.scratch ?? ByteStorage(capacity: Self.readBytesMax)
-    gathering.scratch = scratch
-    return (scratch, false)
+    return areOld
+      ? gathering.sendable.old.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
+      : gathering.sendable.new.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
   }
 
-  /// Memory into which a lookup reads about `count` bytes, and from which they are sent; nil if it is not worth it or
-  /// all is in use. Call it on the loop.
-  func memory(forLookUpOf count: Int) -> ByteStorage? {
-    guard (Self.lookUpBytesMin...Self.readBytesMax).contains(count) else { return nil }
-    gathering.value.wasBusy = true
-    return gathering.value.lookedUp.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
+  /// Memory for batches that are only verified, shared by all. Use it on the loop.
+  var scratch: ByteStorage {
+    let scratch = gathering.value.scratch ?? ByteStorage(capacity: Self.readBytesMax)
+    gathering.value.scratch = scratch
+    return scratch
   }
 
   /// Frees the memory that is kept for writing and reading, unless it has been used since the last call. Call it
@@ -119,8 +111,8 @@ public final class DiskThreads: Sendable {
     let gathering = gathering.value
     guard !gathering.wasBusy else { return gathering.wasBusy = false }
     gathering.heads.rest()
-    gathering.sendable.removeFree()
-    gathering.lookedUp.removeFree()
+    gathering.sendable.new.removeFree()
+    gathering.sendable.old.removeFree()
     gathering.scratch = nil
     folders.withLock { for folder in $0.values { folder.gathering.value.rest() } }
   }

@@ -80,8 +80,8 @@ extension LogFolder {
   /// Records durably that all logs have been closed.
   public func closedAll() throws(LogFailure) { try note { $0.closedAll() } }
 
-  /// True if the last process that tried to register has not closed its logs. They may have lost everything that was not synced:
-  /// the machine may have restarted since, or the disk may have failed and been mounted again.
+  /// True if the last process that tried to register has not closed its logs. They may have lost everything that was not
+  /// synced: the machine may have restarted since, or the disk may have failed and been mounted again.
   public var isLeftOpen: Bool { use.writer != nil }
 
   private func note(_ change: (inout FolderUse) -> Void) throws(LogFailure) {

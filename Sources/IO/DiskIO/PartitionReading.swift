@@ -22,6 +22,12 @@ public struct LogRead: Sendable {
     nextOffset = found.nextOffset
     next = found.next
   }
+
+  /// Batches that have been read to the start of `memory`; without that, they are read from `file` when they are sent.
+  fileprivate init(_ found: FoundBatches, in memory: ByteStorage?, or file: FileReference) {
+    let bytes = memory.map { Payload.bytes(ByteSlice($0, count: found.sizeInBytes)) }
+    self.init(found, in: bytes ?? .file(FileRange(file: file, offset: found.start.position, count: found.sizeInBytes)))
+  }
 }
 
 /// How a read checks batches that are in the page cache. Others are always checked, by a lookup.
@@ -72,7 +78,36 @@ public enum LogReadAnswer: Sendable {
   case outOfRange(Range<Offset>)
 }
 
+/// The result of a lookup on the reading thread.
+private struct LookedUp {
+  let file: FileReference
+  let read: LogRead?
+  /// True if the lookup knew where to begin, and that was not in the page cache.
+  let isCold: Bool
+  let isIndexWrong: Bool
+
+  init(_ search: BatchLookUp, in files: PartitionFiles, readingInto memory: ByteStorage?) throws(LogFailure) {
+    let segment = LogFile.records(search.segment.id)
+    let file = try files.open(segment)
+    self.file = file
+    isCold = search.range.map { !SystemCalls.isInMemory(FileRange(file, $0)) } ?? false
+    let room = UnsafeMutableRawBufferPointer(start: memory?.base, count: memory?.capacity ?? 0)
+    let batches = try search.read(into: room) { (position, buffer) throws(LogFailure) in
+      try SystemCalls.read(file, at: position, into: buffer, name: files.path(segment))
+    }
+    if let batches {
+      (read, isIndexWrong) = (LogRead(batches, in: memory, or: file), false)
+    } else {
+      let answer = try search.perform(on: files)
+      (read, isIndexWrong) = (answer.batches.map { LogRead($0, in: nil, or: file) }, answer.isIndexWrong)
+    }
+  }
+}
+
 extension PartitionLog {
+  /// What a lookup finds is cheaper to read again than to hold memory for, if it is less than this.
+  private static let heldBytesMin = 64 << 10
+
   /// Reads whole batches from `offset` on, if their position is known and they are in memory. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
   ///
@@ -89,55 +124,51 @@ extension PartitionLog {
       tail.want()
       return .nothing
     case .outOfRange(let range): return .outOfRange(range)
-    case .lookUp(let search): return check == .atOnce ? readAtOnce(search, in: search.range) : .lookUp(search)
+    case .lookUp(let search):
+      return check == .atOnce ? readAtOnce(search, in: search.range, areOld: true) : .lookUp(search)
     case .found(let batches):
       if usesTail, let read = readTail(batches, from: offset, below: limit) { return .read(read) }
-      let range = try Self.range(of: batches, files)
-      let bytes = range.offset..<range.offset + range.count
-      if check != .none || !SystemCalls.isInMemory(range),
+      let file = try files.open(.records(batches.start.segment))
+      let bytes = batches.start.position..<batches.next.position.position
+      if check != .none || !SystemCalls.isInMemory(FileRange(file, bytes)),
         case .lookUp(let search) = log.read(
           from: offset, bytesMax: bytesMax, below: limit, hint: batches.first, deleted: deleted, checked: true)
       {
-        return check == .atOnce ? readAtOnce(search, in: bytes) : .lookUp(search)
+        return check == .atOnce ? readAtOnce(search, in: bytes, areOld: false) : .lookUp(search)
       }
-      return .read(noted(LogRead(batches, in: .file(range)), from: range.file))
+      return .read(noted(LogRead(batches, in: nil, or: file), from: file, isCold: false))
     }
   }
 
   /// Does the work of a lookup on the loop, if `bytes` are in the page cache and begin with intact batches.
-  private func readAtOnce(_ search: BatchLookUp, in bytes: Range<Int>?) -> LogReadAnswer {
-    guard let bytes, let file = try? files.open(.records(search.segment.id)),
-      SystemCalls.isInMemory(FileRange(file, bytes)),
-      let (storage, isSendable) = thread.memory(forReading: bytes.count),
-      let batches = try? search.read(from: files, into: .init(start: storage.base, count: bytes.count))
+  private func readAtOnce(_ search: BatchLookUp, in bytes: Range<Int>?, areOld: Bool) -> LogReadAnswer {
+    guard let bytes, bytes.count <= DiskThreads.readBytesMax, let file = try? files.open(.records(search.segment.id)),
+      SystemCalls.isInMemory(FileRange(file, bytes))
     else { return .lookUp(search) }
-    let payload: Payload =
-      isSendable
-      ? .bytes(ByteSlice(storage, count: batches.sizeInBytes))
-      : .file(FileRange(file: file, offset: bytes.lowerBound, count: batches.sizeInBytes))
-    return .read(noted(LogRead(batches, in: payload), from: file))
+    let sendable = thread.memory(forSendingOld: areOld)
+    let memory = UnsafeMutableRawBufferPointer(start: (sendable ?? thread.scratch).base, count: bytes.count)
+    guard let batches = try? search.read(into: memory, from: { SystemCalls.readCached(file, at: $0, into: $1) }) else {
+      return .lookUp(search)
+    }
+    return .read(noted(LogRead(batches, in: sendable, or: file), from: file, isCold: false))
   }
 
-  /// Notes a read that did not have to wait for the disk, and returns it.
-  private func noted(_ read: LogRead, from file: FileReference) -> LogRead {
-    let segment = read.next.position.segment
-    noteRead(segment, read.position..<read.next.position.position, isCold: false) { place in
-      let isBehindEnd = segment == log.end.segment && place >= log.end.position
+  /// Evicts what a reader of old records has left in the page cache, and returns its read. That `isCold` if it had to
+  /// wait for the disk.
+  private func noted(_ read: LogRead, from file: FileReference, isCold: Bool) -> LogRead {
+    let end = read.next.position
+    let key = files.key(.records(end.segment))
+    let left = threads.gathering.value.coldReads.note(key, read.position..<end.position, isCold: isCold) { place in
+      let isBehindEnd = end.segment == log.end.segment && place >= log.end.position
       return isBehindEnd || SystemCalls.isInMemory(FileRange(file: file, offset: place, count: 1))
     }
-    return read
-  }
-
-  /// Evicts what a reader of old records has left in the page cache. A read `isCold` if it had to wait for the disk.
-  /// `isInMemory` tells whether another position in the segment is cached.
-  private func noteRead(_ segment: SegmentID, _ range: Range<Int>, isCold: Bool, isInMemory: (Int) -> Bool) {
-    let key = files.key(.records(segment))
-    guard let left = threads.gathering.value.coldReads.note(key, range, isCold: isCold, isInMemory: isInMemory)
-    else { return }
-    look { (files) throws(LogFailure) in
-      SystemCalls.letGoOfCached(try files.open(.records(segment)), left)
-    } completion: { _ in
+    if let left {
+      look { _ in
+        SystemCalls.letGoOfCached(file, left)
+      } completion: { _ in
+      }
     }
+    return read
   }
 
   /// The given batches, or as many of them as are in the tail's memory.
@@ -159,34 +190,21 @@ extension PartitionLog {
   public func look(
     up search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
-    let (files, layout) = (files, log.layout)
-    let memory = thread.memory(forLookUpOf: search.range?.count ?? 0)
-    look { (storage) throws(LogFailure) -> (read: LogRead?, isIndexWrong: Bool, cold: Range<Int>?) in
-      let cold = try Self.coldRange(of: search, files)
-      let room = UnsafeMutableRawBufferPointer(start: memory?.base, count: memory?.capacity ?? 0)
-      if let memory, let batches = try search.read(from: storage, into: room) {
-        return (LogRead(batches, in: .bytes(ByteSlice(memory, count: batches.sizeInBytes))), false, cold)
-      }
-      let answer = try search.perform(on: storage)
-      guard let batches = answer.batches else { return (nil, answer.isIndexWrong, cold) }
-      return (LogRead(batches, in: .file(try Self.range(of: batches, files))), answer.isIndexWrong, cold)
+    let layout = log.layout
+    let isWorthMemory = (Self.heldBytesMin...DiskThreads.readBytesMax).contains(search.range?.count ?? 0)
+    let memory = isWorthMemory ? thread.memory(forSendingOld: true) : nil
+    look { (files) throws(LogFailure) in
+      try LookedUp(search, in: files, readingInto: memory)
     } completion: { [weak self] result in
-      if case .success(let answer) = result {
-        if answer.isIndexWrong { self?.mendIndexes(of: search.segment.id) }
-        if let cold = answer.cold { self?.noteRead(search.segment.id, cold, isCold: true) { _ in false } }
+      switch (result, self) {
+      case (.success(let found), let self?):
+        if found.isIndexWrong { self.mendIndexes(of: search.segment.id) }
+        completion(.success(found.read.map { self.noted($0, from: found.file, isCold: found.isCold) }))
+      // The segment may have been removed in the meantime, or replaced by a compacted one.
+      case (.failure, let self?) where layout != self.log.layout: self.lookAgain(search, completion: completion)
+      default: completion(result.map(\.read))
       }
-      if case .failure = result, let self, layout != log.layout {
-        // The segment may have been removed in the meantime, or replaced by a compacted one.
-        return lookAgain(search, completion: completion)
-      }
-      completion(result.map(\.read))
     }
-  }
-
-  /// What a lookup is about to read, if that is known and not in memory.
-  private static func coldRange(of search: BatchLookUp, _ files: PartitionFiles) throws(LogFailure) -> Range<Int>? {
-    guard let bytes = search.range else { return nil }
-    return SystemCalls.isInMemory(FileRange(try files.open(.records(search.segment.id)), bytes)) ? nil : bytes
   }
 
   private func lookAgain(
@@ -212,11 +230,6 @@ extension PartitionLog {
       guard case .lookUp(let search) = answer else { return completion(.success(answer)) }
       look(up: search) { completion($0.map { $0.map(LogReadAnswer.read) ?? .nothing }) }
     } catch { completion(.failure(error)) }
-  }
-
-  private static func range(of batches: FoundBatches, _ files: PartitionFiles) throws(LogFailure) -> FileRange {
-    let file = try files.open(.records(batches.start.segment))
-    return FileRange(file: file, offset: batches.start.position, count: batches.sizeInBytes)
   }
 
   /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none.

@@ -156,6 +156,11 @@ enum SystemCalls {
     range.file.withDescriptor { newswire_is_cached($0, Int64(range.offset), range.count) != 0 }
   }
 
+  /// Reads as much as is in the page cache, and returns the number of bytes. A failure counts as none.
+  static func readCached(_ file: FileReference, at position: Int, into buffer: UnsafeMutableRawBufferPointer) -> Int {
+    file.withDescriptor { newswire_read_cached($0, Int64(position), buffer.baseAddress, buffer.count) }
+  }
+
   /// Evicts these bytes from the page cache.
   static func letGoOfCached(_ file: FileReference, _ range: Range<Int>) {
     // Errors do not matter: the data just stays cached.

@@ -7,7 +7,7 @@ internal import Observability
 
 /// The files that say that a coordinator's metadata may be older than what it has told others: an operator's mark on a
 /// backup, and that of a rotten journal.
-struct BackupMark: Sendable {
+struct RecoveryMark: Sendable {
   private let paths: [String]
 
   init(in folder: String) { paths = ["backup", LogFolder.lostWritesName].map { "\(folder)/\($0)" } }

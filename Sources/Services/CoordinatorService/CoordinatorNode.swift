@@ -104,7 +104,7 @@ public final class CoordinatorNode: NodeService {
       rack: environment.configuration[NodeKeys.rack], version: NodeProcess.version,
       registeredAt: wallClock())
     let cluster = environment.name.cluster
-    let mark = BackupMark(in: environment.configuration.value(Keys.data))
+    let mark = RecoveryMark(in: environment.configuration.value(Keys.data))
     host.execute { [isMarked = mark.isPresent, logger = environment.logger] host in
       host.onRecoveryBegun = { mark.remove(logger) }
       if isMarked { host.noteBackup() }

@@ -10,12 +10,27 @@ struct RecordQueueTests {
   private let b = TopicPartition("t", 1)
 
   private func batch(
-    _ partition: TopicPartition, _ range: Range<Int64>, bytes: Int = 100, progress: PartitionProgress? = nil
+    _ partition: TopicPartition, _ range: Range<Int64>, bytes: Int = 100, progress: PartitionProgress? = nil,
+    leaderEpoch: Int32 = 0
   ) -> ConsumedBatch {
     ConsumedBatch(
       partition: partition, firstOffset: range.lowerBound, nextOffset: range.upperBound, highWatermark: 0,
-      leaderEpoch: 0, timestampMin: nil, bytes: ByteSlice(Array(repeating: 0, count: bytes)),
+      leaderEpoch: leaderEpoch, timestampMin: nil, bytes: ByteSlice(Array(repeating: 0, count: bytes)),
       progress: progress)
+  }
+
+  @Test("records that took the offsets of lost ones do not count as processed")
+  func rewound() async throws {
+    let (queue, progress) = (RecordQueue(bytesMax: 1000) {}, PartitionProgress())
+    _ = queue.append(batch(a, 90..<100, progress: progress))
+    _ = queue.append(batch(a, 50..<60, progress: progress, leaderEpoch: 1))
+    queue.finish()
+    queue.skip(a, before: 96, leaderEpoch: 0)
+    #expect(try await queue.next()?.firstOffset == 96)
+    progress.advance(to: 100, leaderEpoch: 0)
+    #expect(try await queue.next()?.firstOffset == 50)
+    queue.readerLeft()
+    #expect(try await queue.next()?.firstOffset == 50)
   }
 
   @Test("what was put in comes out, then the end")

@@ -55,6 +55,8 @@ final class RecordOutput: Sendable {
           state.text.add(
             batch.partition, offset: record.offset, timestamp: record.timestamp, key: record.key, value: record.value,
             headers: record.headers)
+          // A compressed batch can stand for gigabytes.
+          if state.text.bytes.count >= 1 << 20 { try flush(&state) }
         }
       } catch is Enough {}
       try flush(&state)

@@ -125,6 +125,13 @@ int newswire_is_cached(int fd, int64_t offset, size_t count) {
   return !waits_for_disk(fd, last);
 }
 
+size_t newswire_read_cached(int fd, int64_t offset, void *target, size_t count) {
+  struct iovec part = {target, count};
+  ssize_t result = preadv2(fd, &part, 1, offset, RWF_NOWAIT);
+  if (result < 0 && errno == EOPNOTSUPP) result = pread(fd, target, count, offset);
+  return result < 0 ? 0 : (size_t)result;
+}
+
 int newswire_end_with_parent(int parent, int signal) {
   if (prctl(PR_SET_PDEATHSIG, signal) != 0) return -errno;
   // The parent may already have ended.

@@ -13,8 +13,9 @@ struct CommandHelp {
   var text: String {
     var sections = ["\(path.joined(separator: " ")) - \(command.summary)", "SYNOPSIS\n  \(synopsis)"]
     if !command.details.isEmpty {
-      let paragraphs = command.details.split(separator: "\n\n").map { paragraph in
-        wrapped(paragraph.split(whereSeparator: \.isWhitespace), width: Self.width - 2)
+      let lines = command.details.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+      let paragraphs = lines.split(whereSeparator: \.isEmpty).map { paragraph in
+        wrapped(paragraph.flatMap { $0.split(whereSeparator: \.isWhitespace) }, width: Self.width - 2)
           .map { "  \($0)" }.joined(separator: "\n")
       }
       sections.append("DESCRIPTION\n" + paragraphs.joined(separator: "\n\n"))

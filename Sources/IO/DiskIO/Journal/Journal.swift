@@ -34,6 +34,8 @@ final class Journal: Sendable {
     var end = 0
     /// True if the logs' own files durably contain everything in this file.
     var isSettled = true
+    /// True while it is being cleared without the lock. It must not be written to then.
+    var isBeingCleared = false
     /// The files that a replay would write to.
     var places: Set<JournalPlace> = []
   }
@@ -187,7 +189,8 @@ final class Journal: Sendable {
     let (last, next) = (state.current, 1 - state.current)
     let isFull = state.halves[last].end + size > Self.bytesMax
     guard isFull || (state.halves[last].length == .growing && state.halves[next].length == .whole) else { return true }
-    guard state.halves[next].isSettled, state.halves[next].length != .beingWritten else { return !isFull }
+    let isBusy = state.halves[next].isBeingCleared || state.halves[next].length == .beingWritten
+    guard state.halves[next].isSettled, !isBusy else { return !isFull }
     jobs.append(.settle(self, half: last, epoch: state.halves[last].epoch))
     state.current = next
     begin(&state.halves[next])
@@ -216,19 +219,27 @@ final class Journal: Sendable {
     isWritingBack.store(false, ordering: .relaxed)
   }
 
-  /// Syncs the logs' own files, so that this file is no longer needed.
+  /// Syncs the logs' own files, so that this file is no longer needed, and clears it.
   private func settle(_ half: Int, _ epoch: UInt64) {
-    let outcome = Result { () throws(LogFailure) in try SystemCalls.syncDisk(descriptors.settling, folder: folder) }
-    state.withLock { state in
-      do throws(LogFailure) {
-        try outcome.get()
-        guard state.failure == nil, state.halves[half].epoch == epoch else { return }
-        state.halves[half].isSettled = true
-        // Or a torn first write of the next turn would look like rot among the groups of this one.
-        try clear(&state.halves[half])
-      } catch {
-        if !error.isPassing || !state.halves[half].isSettled { state.failure = error }
-      }
+    do throws(LogFailure) { try SystemCalls.syncDisk(descriptors.settling, folder: folder) } catch {
+      return fail(error)
+    }
+    let path = state.withLock { state -> String? in
+      guard state.failure == nil, state.halves[half].epoch == epoch else { return nil }
+      state.halves[half].isSettled = true
+      state.halves[half].isBeingCleared = !state.halves[half].places.isEmpty
+      return state.halves[half].isBeingCleared ? state.halves[half].path : nil
+    }
+    guard let path else { return }
+    defer { state.withLock { $0.halves[half].isBeingCleared = false } }
+    // Or a torn first write of the next turn would look like rot among the groups of this one.
+    do throws(LogFailure) {
+      let descriptor = try SystemCalls.open(path, flags: 0)
+      defer { close(descriptor) }
+      try Self.clear(descriptor, path)
+      state.withLock { $0.halves[half].places = [] }
+    } catch {
+      if !error.isPassing { fail(error) }
     }
   }
 
@@ -291,24 +302,26 @@ final class Journal: Sendable {
     }
   }
 
-  /// Begins the file with an empty group, which invalidates the others. The file keeps its space, or a full disk would
-  /// alternate between accepting and refusing writes. It is truncated only if there is no room to overwrite it.
   private func clear(_ half: inout Half) throws(LogFailure) {
     guard let file = half.file else { return }
-    var empty = [UInt8](repeating: 0, count: JournalGroup.size(of: []))
-    empty.withUnsafeMutableBytes { JournalGroup.lay([], epoch: .random(in: .min ... .max), in: $0) }
-    try file.withDescriptor { [half] (descriptor) throws(LogFailure) in
-      do throws(LogFailure) {
-        // Only one sector changes, so that this cannot be torn.
-        try SystemCalls.write(descriptor, Array(empty[..<JournalGroup.headBytes]), at: 0, file: half.path)
-      } catch {
-        guard error.isPassing else { throw error }
-        try SystemCalls.cut(descriptor, to: 0, file: half.path)
-      }
-      try SystemCalls.syncData(descriptor, file: half.path)
-    }
+    try file.withDescriptor { [path = half.path] (descriptor) throws(LogFailure) in try Self.clear(descriptor, path) }
     half.places = []
     half.isSettled = true
+  }
+
+  /// Begins the file with an empty group, which invalidates the others. The file keeps its space, or a full disk would
+  /// alternate between accepting and refusing writes. It is truncated only if there is no room to overwrite it.
+  private static func clear(_ descriptor: Int32, _ path: String) throws(LogFailure) {
+    var empty = [UInt8](repeating: 0, count: JournalGroup.size(of: []))
+    empty.withUnsafeMutableBytes { JournalGroup.lay([], epoch: .random(in: .min ... .max), in: $0) }
+    do throws(LogFailure) {
+      // Only one sector changes, so that this cannot be torn.
+      try SystemCalls.write(descriptor, Array(empty[..<JournalGroup.headBytes]), at: 0, file: path)
+    } catch {
+      guard error.isPassing else { throw error }
+      try SystemCalls.cut(descriptor, to: 0, file: path)
+    }
+    try SystemCalls.syncData(descriptor, file: path)
   }
 
   /// Called when a file in the folder has failed. From then on, the journal confirms no writes and discards nothing.

@@ -7,12 +7,11 @@ internal import SegmentedLog
 enum JournalReplay {
   /// The prefix of all journal file names.
   static let prefix = "journal-"
-  private static let lossName = LogFolder.lostWritesName
 
-  static func hasNotedLoss(in folder: String) -> Bool { access("\(folder)/\(lossName)", F_OK) == 0 }
+  static func hasNotedLoss(in folder: String) -> Bool { access("\(folder)/\(LogFolder.lostWritesName)", F_OK) == 0 }
 
   /// If this fails or does not last, the loss is only reported once more.
-  static func forgetLoss(in folder: String) { unlink("\(folder)/\(lossName)") }
+  static func forgetLoss(in folder: String) { unlink("\(folder)/\(LogFolder.lostWritesName)") }
 
   /// Writes the contents of the journals to the logs in `folder`, syncs them, and deletes the journals.
   static func run(in folder: String) throws(LogFailure) {
@@ -59,7 +58,7 @@ enum JournalReplay {
       position += group.size
       intactEnd = position
     }
-    if hasRotted { close(try SystemCalls.open("\(folder)/\(lossName)", flags: O_CREAT)) }
+    if hasRotted { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
   }
 
   private static func write(

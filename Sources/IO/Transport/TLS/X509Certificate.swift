@@ -118,7 +118,7 @@ enum PEMFile {
       guard let key = PEM_read_bio_PrivateKey(bio, nil, noPassphrase, nil) else {
         ERR_clear_error()
         throw TLSError(
-          String(decoding: bytes, as: UTF8.self).contains("ENCRYPTED")
+          String(decoding: bytes, as: UTF8.self).split { !$0.isLetter }.contains { $0 == "ENCRYPTED" }
             ? "\(path): the private key is protected by a passphrase; store it without one"
             : "\(path): holds no private key in PEM form (\"-----BEGIN PRIVATE KEY-----\")")
       }

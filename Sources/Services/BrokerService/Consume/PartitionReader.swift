@@ -148,10 +148,7 @@ final class PartitionReader {
       switch read {
       case .nothing: wait(completion)
       case .read(let read): take(read, bytesMax, completion)
-      case .outOfRange(let range):
-        throw Refusal(
-          .offsetOutOfRange, "offset \(position) is no longer in \(partition.state.name)",
-          metadata: ["log_start_offset": "\(range.lowerBound)", "log_end_offset": "\(range.upperBound)"])
+      case .outOfRange: throw partition.outOfRange(position)
       case .lookUp(let search): look(up: search, bytesMax, completion)
       }
     } catch {

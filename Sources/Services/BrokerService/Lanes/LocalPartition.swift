@@ -455,9 +455,17 @@ final class LocalPartition {
     }
   }
 
+  /// Refuses a read of deleted records. The log's start tells the caller that it is late, and where to go on.
+  func outOfRange(_ offset: Offset) -> Refusal {
+    let end = max(log.logStartOffset, state.visible?.end ?? .zero)
+    return Refusal(
+      .offsetOutOfRange, "offset \(offset) is no longer in \(state.name)",
+      metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(end)"])
+  }
+
   /// Turns a failure of the log into a refusal for callers. Lasting failures are reported to the coordinator.
   func refusal(_ failure: LogFailure) -> Refusal {
-    if case .deleted = failure { return failure.refusal(state.name) }
+    if case .deleted(let offset) = failure { return outOfRange(offset) }
     if case .closed = failure { return failure.refusal(state.name) }
     lane.metrics.logErrors.add()
     // One error of a disk fails all its logs.

@@ -226,9 +226,10 @@ struct RunningNode: Sendable {
   ) -> @Sendable (ConnectionReport) -> Void {
     { report in
       figures.refusedConnections.add()
+      // Each attempt comes from another port.
+      let words = report.reason.split(whereSeparator: \.isWhitespace).filter { !$0.hasPrefix(report.remoteAddress) }
       logger.once(
-        // Each attempt comes from another port.
-        key: "connection \(report.reason.replacing(report.remoteAddress, with: ""))", .warning, "connection refused",
+        key: "connection \(words.joined(separator: " "))", .warning, "connection refused",
         ["from": "\(report.remoteAddress)", "cause": "\(report.reason)"])
     }
   }
