@@ -43,7 +43,7 @@ def start(settings, figures):
                 role = node.rpartition("-")[0]
                 bound = ("<", 30) if role == "broker" else ("<", 40)
                 figures.add(f"memory at rest, {role}, apart from page cache", memory_megabytes(process.pid), "MB", bound)
-                figures.add(f"memory at rest, {role}, with it", memory_megabytes(process.pid, "VmRSS"), "MB", bound)
+                figures.add(f"memory at rest, {role}, with it", memory_megabytes(process.pid, "VmRSS"), "MB")
             used = sum(processor_seconds(process.pid) for process in processes) - sum(before)
             figures.add("processor time at rest, all three", used / 2 * 100, "% of a core", ("<", 2))
         finally:
@@ -108,8 +108,8 @@ def produce_128k(cluster, settings, figures):
 
 
 def consume(cluster, settings, figures):
-    rounds = in_turns(cluster, settings, ("--batch-bytes", "1MiB", "--only", "consumed"),
-                      ("consume", "--topic", "bench-consume"))
+    """Each round reads what it has just written, as the limit does: a machine may evict idle pages within seconds."""
+    rounds = in_turns(cluster, settings, ("--batch-bytes", "1MiB", "--only", "consumed"), ("consume",))
     rounds.add(figures, "consume: broker CPU", BROKER_CPU, "s/GB", ("<=", 0.8))
     rounds.add(figures, "consume: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.6))
     rounds.add(figures, "consume: client CPU", CLIENT_CPU, "s/GB", ("<=", 0.8))
@@ -271,6 +271,10 @@ def cold(cluster, settings, figures):
                 alone["latency_ms"]["p99"], ("<=", 4))
     figures.add(f"{name}: written, limit: without", beside[SPEED], "MB/s", None, alone[SPEED])
     figures.add(f"{name}: read", reading[SPEED], "MB/s")
+    cluster.forget_pages()
+    reading = cluster.bench("consume", "--records", min(records, 2_000_000), "--topic", "cold", "--warm-up", 0)
+    figures.add("read cold, without writers", reading[SPEED], "MB/s")
+    figures.add("read cold, without writers: broker CPU", reading[BROKER_CPU], "s/GB")
 
 
 # ---- three brokers

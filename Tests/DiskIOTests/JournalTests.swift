@@ -22,6 +22,15 @@ struct JournalTests {
     return try Workbench(path: copy)
   }
 
+  /// Where the newer journal begins in the only log. What lies before may have been synced, and its journal cleared.
+  private func unsyncedStart(_ bench: Workbench) throws -> Int {
+    try journals(of: bench).reduce(0) { start, file in
+      let head = try FileHandle(forReadingFrom: URL(fileURLWithPath: "\(bench.path)/\(file.name)")).read(upToCount: 68)
+      guard let head, head.count == 68, head[24..<28].contains(where: { $0 != 0 }) else { return start }
+      return max(start, head[60...].reduce(0) { $0 << 8 | Int($1) })
+    }
+  }
+
   private func logFiles(of path: String) throws -> [String] {
     try FileManager.default.subpathsOfDirectory(atPath: path).filter { $0.hasSuffix(".log") }
   }
@@ -224,13 +233,7 @@ struct JournalTests {
     for _ in 0..<count { _ = try await log.append([content]) }
     let files = try journals(of: bench)
     #expect(files.count == 2 && files.allSatisfy { $0.size <= 8 << 20 }, "\(files)")
-    // Both files have been reused, so only what follows the first piece of the newer one may still be unsynced.
-    let starts = try files.map { file in
-      try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/\(file.name)"))[24..<68].withUnsafeBytes {
-        $0.loadUnaligned(as: UInt32.self) == 0 ? 0 : Int(bigEndian: $0.loadUnaligned(fromByteOffset: 36, as: Int.self))
-      }
-    }
-    let start = try #require(starts.max())
+    let start = try unsyncedStart(bench)
     #expect((16 << 20..<count * content.count).contains(start))
     let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: start])
     defer { next.stop() }
@@ -250,18 +253,20 @@ struct JournalTests {
       count += more
     }
     /// Checks that nothing is lost in a power failure, although the last batches never reached the log's own file.
-    func check(lost: Int) async throws {
-      let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: (count - lost) * content.count])
+    func check() async throws {
+      let start = try unsyncedStart(bench)
+      #expect(start < count * content.count)
+      let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: start])
       defer { next.stop() }
       let again = try await next.open(try next.folder())
       #expect(try await again.get { $0.logEndOffset } == Offset(Int64(count)))
     }
     try await write(66)
-    try await check(lost: 66)
+    try await check()
     while try journals(of: bench).count(where: { $0.size == 8 << 20 }) < 2, count < 5000 { try await write(10) }
     #expect(count < 5000)
     try await write(100)
-    try await check(lost: 50)
+    try await check()
   }
 
   @Test(
