@@ -100,6 +100,25 @@ struct CompactionTests {
     try await again.close()
   }
 
+  @Test("nothing more is removed once the log is no longer to be compacted")
+  func policyChanged() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder(), 0, Self.configuration)
+    _ = try await log.append(try Self.batches(0..<1000, keys: 10))
+    let slow = Self.compactor(bytesPerSecond: 100_000)
+    defer { slow.stop() }
+    async let cleaning = Self.compact(log, by: slow)
+    while try await log.get({ $0.compactionRun == nil }) { try await Task.sleep(for: .milliseconds(5)) }
+    let size = try await log.get { log in
+      log.configuration.compaction = nil
+      return log.sizeInBytes
+    }
+    #expect(try await cleaning.failure == nil)
+    #expect(try await log.get { $0.sizeInBytes } == size)
+    try await log.close()
+  }
+
   @Test("writes and reads go on while a log is cleaned in many passes, and it is deleted in the middle of one")
   func busy() async throws {
     let bench = try Workbench()

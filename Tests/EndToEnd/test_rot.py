@@ -192,16 +192,31 @@ def alone(tmp_path_factory):
         yield running
 
 
-@pytest.mark.parametrize("place", [7, 15, 40, 50_000], ids=["offset", "leader epoch", "header", "value"])
-def test_a_batch_that_has_rotted_in_the_page_cache_is_not_served(alone, name, refused, place):
-    topic = uuid.UUID(bytes=alone.create_topic(name).topic_id)
+PLACES = pytest.mark.parametrize("place", [7, 15, 40, 50_000], ids=["offset", "leader epoch", "header", "value"])
+
+
+def spoil_second_of_three(cluster, name, place):
+    """Creates a topic of three batches, flips a bit in the second one, and returns a batch."""
+    topic = uuid.UUID(bytes=cluster.create_topic(name).topic_id)
     batch = kafka.encode([kafka.Record(bytes(100_000))])
     for _ in range(3):
-        alone.broker().Produce(broker.ProduceRequest(topic=name, partition=0, batches=batch), timeout=20)
-    (file,) = Path(alone.data).rglob(f"{topic}-0/*.log")
+        cluster.broker().Produce(broker.ProduceRequest(topic=name, partition=0, batches=batch), timeout=20)
+    (file,) = Path(cluster.data).rglob(f"{topic}-0/*.log")
     with open(file, "r+b") as log:
         os.pwrite(log.fileno(), bytes([os.pread(log.fileno(), 1, len(batch) + place)[0] ^ 2]), len(batch) + place)
+    return batch
 
+
+@PLACES
+def test_verify_finds_a_batch_that_has_rotted_in_the_page_cache(alone, name, place):
+    spoil_second_of_three(alone, name, place)
+    done = alone.run("partitions", "verify", name)
+    assert done.returncode == 1 and b"damaged" in done.stdout.lower(), done
+
+
+@PLACES
+def test_a_batch_that_has_rotted_in_the_page_cache_is_not_served(alone, name, refused, place):
+    batch = spoil_second_of_three(alone, name, place)
     start = broker.ConsumePartition(topic=name, beginning=True)
     request = broker.ConsumeRequest(partitions=[start], until_end=True, form=types.RECORDS_FORM_BATCHES)
     served = []

@@ -45,6 +45,18 @@ struct ReplicaComparisonTests {
     return comparison
   }
 
+  @Test("a replica that is still being copied is not equal, although everything has been compacted")
+  func short() async {
+    let whole = Replica(batches: Self.whole)
+    var comparison = ReplicaComparison([1, 2], offsets: 100..<100) { broker, offsets, bytes in
+      (broker == 1 ? whole : Replica(batches: [(2, 0)])).sum(offsets, bytes)
+    }
+    await comparison.checkAlone(0..<100)
+    comparison.leaveOutShort(ends: [1: 100, 2: 2])
+    await comparison.run()
+    #expect(comparison.findings == [1: .equal, 2: .behind(end: 2)])
+  }
+
   @Test("replicas with the same batches are equal, and all of their bytes were compared")
   func equal() async {
     let same = Replica(batches: Self.whole)

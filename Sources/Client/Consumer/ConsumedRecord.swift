@@ -22,7 +22,7 @@ public struct ConsumedRecord: Hashable, Sendable {
   struct Ownership: Hashable {
     var progress: PartitionProgress?
     /// The epoch of the leader that served the record.
-    var leaderEpoch = Int32.max
+    var leaderEpoch: Int32?
 
     static func == (_: Self, _: Self) -> Bool { true }
     func hash(into _: inout Hasher) {}

@@ -408,8 +408,9 @@ final class GroupSession {
         .failure(
           NewswireError(.partitionNotAssigned, "the member has lost partition \(partition) since it read the record")))
     }
-    commit([partition: Offset(next: next)]) { [queue] result in
-      if case .success = result { queue.skip(partition, before: next, leaderEpoch: record.ownership.leaderEpoch) }
+    let epoch = record.ownership.leaderEpoch
+    commit([partition: Offset(next: next, leaderEpoch: epoch)]) { [queue] result in
+      if case .success = result { queue.skip(partition, before: next, leaderEpoch: epoch ?? .max) }
       done(result)
     }
   }

@@ -68,7 +68,8 @@ extension Partition {
     guard wanted <= bounds.limit, wanted >= .zero else {
       throw Refusal(
         .offsetOutOfRange,
-        "the records of \(name) before \(wanted) cannot be deleted: only those before \(bounds.limit) can",
+        "the records of \(name) before \(wanted) cannot be deleted: only those before \(bounds.limit) can"
+          + (wanted < .zero ? "; set everything to delete them all" : ""),
         metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(bounds.limit)"])
     }
     return wanted

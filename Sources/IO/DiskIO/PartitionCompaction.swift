@@ -127,7 +127,8 @@ extension PartitionLog {
 
   /// Installs a compacted segment. Returns false if the log has changed and cannot use it.
   func takeIn(_ segment: CleanedSegment, _ run: CompactionRun) -> Bool {
-    guard compaction.layout == log.layout, log.swap(in: segment, tombstonesEnd: owner?.tombstonesEnd, into: &effects)
+    guard compaction.layout == log.layout, compaction.breakOff?.load(ordering: .relaxed) != true,
+      log.swap(in: segment, tombstonesEnd: owner?.tombstonesEnd, into: &effects)
     else { return false }
     compaction.layout = log.layout
     compactionGoesOn(run)

@@ -145,7 +145,11 @@ public final class PartitionLog {
   /// The rules for rolling, keeping and compacting segments. Can be changed at any time.
   public var configuration: LogConfiguration {
     get { log.configuration }
-    set { log.rules = thread.rules(newValue) }
+    set {
+      // A run would go on removing records by the rules that it began with.
+      if newValue.compaction != log.configuration.compaction { compaction.breakOff?.set() }
+      log.rules = thread.rules(newValue)
+    }
   }
 
   // MARK: Appending

@@ -111,11 +111,10 @@ extension PartitionLog {
   /// Reads whole batches from `offset` on, if their position is known and they are in memory. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
   ///
-  /// `deleted` includes deleted records that still exist. Without `tail`, the bytes come from the file even if the log
-  /// has them in memory.
+  /// `deleted` includes deleted records that still exist.
   public func read(
     from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, deleted: Bool = false,
-    check: ReadCheck = .none, tail usesTail: Bool = true
+    check: ReadCheck = .none
   ) throws(LogFailure) -> LogReadAnswer {
     switch log.read(
       from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
@@ -127,7 +126,7 @@ extension PartitionLog {
     case .lookUp(let search):
       return check == .atOnce ? readAtOnce(search, in: search.range, areOld: true) : .lookUp(search)
     case .found(let batches):
-      if usesTail, let read = readTail(batches, from: offset, below: limit) { return .read(read) }
+      if let read = readTail(batches, from: offset, below: limit) { return .read(read) }
       let file = try files.open(.records(batches.start.segment))
       let bytes = batches.start.position..<batches.next.position.position
       if check != .none || !SystemCalls.isInMemory(FileRange(file, bytes)),
@@ -222,11 +221,11 @@ extension PartitionLog {
 
   /// Reads from `offset` on, searching the disk if necessary. Calls back immediately if that is not needed.
   public func read(
-    from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, tail: Bool = true,
+    from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, check: ReadCheck = .none,
     completion: @escaping (Result<LogReadAnswer, LogFailure>) -> Void
   ) {
     do {
-      let answer = try read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, tail: tail)
+      let answer = try read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, check: check)
       guard case .lookUp(let search) = answer else { return completion(.success(answer)) }
       look(up: search) { completion($0.map { $0.map(LogReadAnswer.read) ?? .nothing }) }
     } catch { completion(.failure(error)) }

@@ -100,6 +100,15 @@ struct ReplicaComparison: Sendable {
     }
   }
 
+  /// Leaves out the replicas that end before the compared offsets. If there are no such offsets, nothing else would tell.
+  mutating func leaveOutShort(ends: [Int32: Int64]) {
+    for broker in brokers {
+      guard let end = ends[broker], end < offsets.lowerBound else { continue }
+      findings[broker] = .behind(end: end)
+      brokers.removeAll { $0 == broker }
+    }
+  }
+
   private mutating func move(to start: Int64, _ next: inout Int64) {
     next = min(start, offsets.upperBound)
     if comparedBytes == 0 { offsets = next..<offsets.upperBound }

@@ -89,6 +89,7 @@ enum VerifyCommand {
       try await client.admin.checksum(of: id, broker: broker, offsets: offsets, bytesMax: bytes, timeout: patience)
     }
     await comparison.checkAlone(start..<common)
+    comparison.leaveOutShort(ends: logs.mapValues(\.logEndOffset))
     await comparison.run()
     return ReplicaReport(
       partition: replicas.partition, offsets: comparison.offsets, compactedFrom: start < common ? start : nil,

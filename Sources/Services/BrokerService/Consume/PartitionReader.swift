@@ -183,7 +183,7 @@ final class PartitionReader {
       guard !isCancelled else { return }
       switch result {
       case .success(let read?): take(read, bytesMax, completion)
-      case .success(nil) where isReadOutdated: next(bytesMax: bytesMax, completion)
+      case _ where isReadOutdated: next(bytesMax: bytesMax, completion)
       case .success(nil): wait(completion)
       case .failure(let failure): completion(.failed(partition.refusal(failure)))
       }
