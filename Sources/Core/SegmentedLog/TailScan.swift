@@ -170,10 +170,9 @@ struct TailScan {
       return try hasUnwrittenSector(from: place, to: place.position + 1, &scanner)
     }
     // The larger a torn batch, the more likely some bit seems to explain it.
-    let isWorthSearching =
-      end - checkedFrom <= 16 << 10
-      ? true : try hasZerosOfItsOwn(from: place.position + RecordBatchHeader.byteCount, to: end, &scanner)
-    guard place.position + RecordBatchHeader.uncountedBytes + length == end, isWorthSearching,
+    let isSmall = end - checkedFrom <= 16 << 10
+    guard place.position + RecordBatchHeader.uncountedBytes + length == end,
+      try isSmall ? true : hasZerosOfItsOwn(from: place.position + RecordBatchHeader.byteCount, to: end, &scanner),
       let flipped = CRC32C.flippedByte(among: end - checkedFrom, difference: found ^ stated).map({ checkedFrom + $0 })
     else { return true }
     // A sector that held a single set bit may have been lost, too.
