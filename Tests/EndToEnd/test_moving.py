@@ -6,6 +6,7 @@ import os
 import signal
 import threading
 import time
+from pathlib import Path
 
 import grpc
 import pytest
@@ -282,9 +283,12 @@ def test_fetch_does_not_wait_for_a_leader_that_hangs_if_there_is_something_else_
     paused = brokers.pid("broker-4")
     os.kill(paused, signal.SIGSTOP)
     try:
+        # The signal reaches one thread. On a busy machine, the others answer on until that one has had its turn.
+        threads = list(Path(f"/proc/{paused}/task").glob("*/status"))
+        until("the broker stops", lambda: all("T (stopped)" in file.read_text() for file in threads if file.exists()))
         began = time.monotonic()
         found = brokers.broker().Fetch(stubs.broker.FetchRequest(partitions=places), timeout=20).partitions
-        assert 1 < time.monotonic() - began < 10
+        assert 1 < time.monotonic() - began < 10, found
     finally:
         os.kill(paused, signal.SIGCONT)
     assert [part.error.reason for part in found] == ["", "LEADER_NOT_AVAILABLE"]
