@@ -5,11 +5,13 @@ import signal
 import time
 from contextlib import contextmanager
 
+from Harness.cluster import suspend
+
 
 @contextmanager
 def paused_groups(cluster):
     pid = cluster.pid("group-coordinator-1")
-    os.kill(pid, signal.SIGSTOP)
+    suspend(pid)
     try:
         yield
     finally:

@@ -5,13 +5,13 @@ import signal
 
 import pytest
 
-from Harness.cluster import until
+from Harness.cluster import suspend, until
 
 
 @pytest.fixture
 def hung(cluster):
     """Suspends the only broker until the end of the test."""
-    os.kill(cluster.pid("broker-1"), signal.SIGSTOP)
+    suspend(cluster.pid("broker-1"))
     yield
     os.kill(cluster.pid("broker-1"), signal.SIGCONT)
     # Its lease may have ended meanwhile.

@@ -10,7 +10,7 @@ import grpc
 import pytest
 
 from Harness import stubs
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, metadata, types
 from test_producers import Numbered
 
@@ -178,7 +178,7 @@ def kill(cluster, topic, leader):
 def stop(cluster, topic, leader):
     """Suspends the leader, like a machine that hangs and resumes long after the others have moved on."""
     process = cluster.pid(f"broker-{leader}")
-    os.kill(process, signal.SIGSTOP)
+    suspend(process)
     try:
         until("another leader", lambda: moved(cluster, topic, leader), 30)
         time.sleep(1)
@@ -243,7 +243,7 @@ def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated
     leader = partition(cluster, replicated).leader_id
     stub = cluster.broker(next(number for number in BROKERS if number != leader))
     process = cluster.pid(f"broker-{leader}")
-    os.kill(process, signal.SIGSTOP)
+    suspend(process)
     try:
         written = stub.Produce.future(
             broker.ProduceRequest(topic=replicated, partition=0, records=[types.Record(value=b"?")]), timeout=30)

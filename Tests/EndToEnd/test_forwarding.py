@@ -11,7 +11,7 @@ import grpc
 import pytest
 
 from Harness import kafka, stubs
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, types
 from test_failover import active
 from test_moving import command, whole
@@ -206,7 +206,7 @@ def test_a_leader_that_hangs_does_not_keep_a_fetch_from_the_others(cluster, name
     for topic, leader in topics.items():
         cluster.create_topic(topic, on=[leader])
         write(cluster, topic, 0, b"there")
-    os.kill(cluster.pid("broker-3"), signal.SIGSTOP)
+    suspend(cluster.pid("broker-3"))
     try:
         answer = cluster.broker().Fetch(broker.FetchRequest(partitions=[dict(topic=topic) for topic in topics]), timeout=30)
     finally:

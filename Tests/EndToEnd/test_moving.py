@@ -6,14 +6,13 @@ import os
 import signal
 import threading
 import time
-from pathlib import Path
 
 import grpc
 import pytest
 from google.protobuf.duration_pb2 import Duration
 
 from Harness import stubs
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, suspend, until
 
 BROKERS = 4
 
@@ -281,11 +280,8 @@ def test_fetch_does_not_wait_for_a_leader_that_hangs_if_there_is_something_else_
         )
     places = [stubs.broker.FetchPartition(topic=name, partition=number) for number in range(2)]
     paused = brokers.pid("broker-4")
-    os.kill(paused, signal.SIGSTOP)
+    suspend(paused)
     try:
-        # The signal reaches one thread. On a busy machine, the others answer on until that one has had its turn.
-        threads = list(Path(f"/proc/{paused}/task").glob("*/status"))
-        until("the broker stops", lambda: all("T (stopped)" in file.read_text() for file in threads if file.exists()))
         began = time.monotonic()
         found = brokers.broker().Fetch(stubs.broker.FetchRequest(partitions=places), timeout=20).partitions
         assert 1 < time.monotonic() - began < 10, found
@@ -313,7 +309,7 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
         produce(cluster, name, ["everywhere"])
         paused = {number: cluster.pid(f"broker-{number}") for number in (1, 2, 3)}
         try:
-            os.kill(paused[3], signal.SIGSTOP)
+            suspend(paused[3])
             until("two replicas in sync", lambda: list(partitions(cluster, name)[0].in_sync_replicas) == [1, 2])
             # More than the buffers towards a suspended process can hold, so that it cannot receive everything when it
             # resumes.
@@ -322,8 +318,8 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
             loser.stdin.write(b"lost\n")
             loser.stdin.flush()
             until("its record is acknowledged", lambda: consume(cluster, name)[-1:] == ["lost"])
-            os.kill(paused[1], signal.SIGSTOP)
-            os.kill(paused[2], signal.SIGSTOP)
+            suspend(paused[1])
+            suspend(paused[2])
             until("no leader", lambda: not partitions(cluster, name)[0].HasField("leader_id"))
             os.kill(paused[3], signal.SIGCONT)
             until("broker 3 at work", lambda: active(cluster) == {3})

@@ -13,7 +13,7 @@ import grpc
 import pytest
 
 from Harness import kafka, stubs
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, types
 from test_producers import Numbered
 
@@ -148,7 +148,7 @@ def test_rot_before_a_start(cluster, seed):
     number = dice.choice(BROKERS)
     replica = folder(cluster, number)
     pid = cluster.pid(f"broker-{number}")
-    os.kill(pid, signal.SIGSTOP)
+    suspend(pid)
     where, _ = flip(replica, dice)
     print(f"seed {seed}: {where} of broker {number}")
     # `newswire dev` restarts the broker.

@@ -10,7 +10,7 @@ import grpc
 import pytest
 
 from Harness import stubs
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, types
 from test_failover import active, partition
 from test_records import read, record
@@ -26,7 +26,7 @@ def three_brokers(tmp_path):
 @contextlib.contextmanager
 def held(cluster):
     """Suspends the broker, so that it finds all calls made meanwhile at once."""
-    os.kill(cluster.pid("broker-1"), signal.SIGSTOP)
+    suspend(cluster.pid("broker-1"))
     try:
         yield
         time.sleep(0.1)

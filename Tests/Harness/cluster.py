@@ -68,6 +68,19 @@ def until(what, condition, seconds=30.0):
         time.sleep(0.05)
 
 
+def suspend(pid):
+    """Stops a process until SIGCONT. The signal reaches one thread, and the others answer on until it has had its turn."""
+
+    def is_running(status):
+        try:
+            return "T (stopped)" not in status.read_text()
+        except (FileNotFoundError, ProcessLookupError):
+            return False
+
+    os.kill(pid, signal.SIGSTOP)
+    until("the process stops", lambda: not any(map(is_running, Path(f"/proc/{pid}/task").glob("*/status"))))
+
+
 class Cluster:
     """A `newswire dev` that always ends everything it has started."""
 
