@@ -89,44 +89,39 @@ struct TailScan {
     guard place.position >= checkpoint.position else {
       throw .damaged(file: file, position: place.position, finding: "\(finding), in bytes that had been made durable")
     }
-    if let next = try nextWhole(behind: place, &scanner) {
-      guard try !looksTorn(from: place, to: next.position, &scanner) else { return }
+    if let next = try nextWhole(behind: place, &scanner), try !looksTorn(from: place, to: next.position, &scanner) {
       throw .damaged(
         file: file, position: place.position,
         finding: "\(finding), but whole record batches follow from offset \(next.offset) on; they were not skipped")
     }
-    guard try isThereInFullLength(place, &scanner), try !looksTorn(from: place, to: scanner.end, &scanner)
-    else { return }
+    // A torn write behind the batch explains nothing within it.
+    guard let end = try end(ofBatchAt: place, &scanner), try !looksTorn(from: place, to: end, &scanner) else { return }
     throw .damaged(
       file: file, position: place.position,
       finding: "\(finding), although all of its bytes are there; it may have been acknowledged and was not cut off")
   }
 
-  /// True if the bytes at `place` look like the complete expected batch.
-  private func isThereInFullLength<Storage>(
-    _ place: LogPosition, _ scanner: inout SegmentScanner<Storage>
-  ) throws(LogFailure) -> Bool {
-    let room = scanner.end - place.position
-    if try isWholeButForItsLength(place, &scanner) { return true }
-    return try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) { head in
-      guard head.count == RecordBatchHeader.byteCount else { return false }
-      let isOffsetRight = head.bigEndian(Int64.self, at: 0) == place.offset.rawValue
-      let isMagicRight = head.bigEndian(Int8.self, at: 16) == RecordBatchHeader.magic
-      let size = Int(head.bigEndian(Int32.self, at: 8)) + RecordBatchHeader.uncountedBytes
-      guard size >= RecordBatchHeader.byteCount else { return isOffsetRight && isMagicRight }
-      return size <= room && (isOffsetRight || isMagicRight)
+  /// Where the expected batch ends, if it seems to be there in full length.
+  private func end<Storage>(
+    ofBatchAt place: LogPosition, _ scanner: inout SegmentScanner<Storage>
+  ) throws(LogFailure) -> Int? {
+    let head = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) { Array($0) }
+    guard head.count == RecordBatchHeader.byteCount else { return nil }
+    let (offset, length, magic, checksum) = head.withUnsafeBytes {
+      (
+        $0.bigEndian(Int64.self, at: 0), $0.bigEndian(Int32.self, at: 8), $0.bigEndian(Int8.self, at: 16),
+        $0.bigEndian(UInt32.self, at: 17)
+      )
     }
-  }
-
-  /// True if the batch's checksum matches the rest of the file, which means that only its length field is wrong.
-  private func isWholeButForItsLength<Storage>(
-    _ place: LogPosition, _ scanner: inout SegmentScanner<Storage>
-  ) throws(LogFailure) -> Bool {
-    let stated = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) { head in
-      head.count == RecordBatchHeader.byteCount ? head.bigEndian(UInt32.self, at: 17) : nil
+    func end(_ length: Int32) -> Int { place.position + RecordBatchHeader.uncountedBytes + Int(length) }
+    let possible = place.position + RecordBatchHeader.byteCount...scanner.end
+    // The checksum does not cover the length, and so can tell the right one.
+    for end in [scanner.end] + (0..<32).map({ end(length ^ 1 << $0) }) where possible.contains(end) {
+      if try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: end) == checksum { return end }
     }
-    guard let stated else { return false }
-    return try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: scanner.end) == stated
+    let (isOffsetRight, isMagicRight) = (offset == place.offset.rawValue, magic == RecordBatchHeader.magic)
+    guard end(length) >= possible.lowerBound else { return isOffsetRight && isMagicRight ? scanner.end : nil }
+    return possible.contains(end(length)) && (isOffsetRight || isMagicRight) ? end(length) : nil
   }
 
   /// The first intact batch after `place` that could belong to this log.
@@ -135,6 +130,8 @@ struct TailScan {
   ) throws(LogFailure) -> LogPosition? {
     let stepBytes = 64 << 10
     var from = place.position + 1
+    // Records can pose as any number of overlapping batches.
+    var checkableBytes = 4 * (scanner.end - from)
     while from + RecordBatchHeader.byteCount <= scanner.end {
       // The magic number is the 17th byte of a batch.
       let candidates = try scanner.withBytes(at: from, count: stepBytes + 16) { bytes in
@@ -143,8 +140,10 @@ struct TailScan {
       for position in candidates {
         guard case .batch(let header) = try scanner.batch(at: position, expected: nil),
           header.baseOffset > place.offset, header.baseOffset - place.offset <= Int64(scanner.end),
-          try scanner.isChecksumRight(header, at: position)
+          header.sizeInBytes <= checkableBytes
         else { continue }
+        checkableBytes -= header.sizeInBytes
+        guard try scanner.isChecksumRight(header, at: position) else { continue }
         return LogPosition(offset: header.baseOffset, segment: place.segment, position: position)
       }
       from += stepBytes
@@ -204,7 +203,7 @@ struct TailScan {
   private static func sectorEnd(of position: Int) -> Int { (position / sectorBytes + 1) * sectorBytes }
 
   /// True if a sector between the two positions was not completely written: all of it, its part within the range, or
-  /// its end is zeros.
+  /// its end is zeros. Zeros from the range's last byte on do not count: they may belong to the next write.
   private func hasUnwrittenSector<Storage>(
     from place: LogPosition, to end: Int, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Bool {
@@ -219,7 +218,8 @@ struct TailScan {
       let isFirst = position == place.position && hadToBeWritten(place, sectorEnd)
       // The last byte of a batch without headers is always zero.
       let isLast = sectorEnd == scanner.end && sectorEnd - position >= 2
-      if zeros >= Self.tornBytesMin || isZero && (isWhole || isFirst || isLast) { return true }
+      let isCutShort = zeros >= Self.tornBytesMin && sectorEnd - zeros < end - 1
+      if isCutShort || isZero && (isWhole || isFirst || isLast) { return true }
       position = sectorEnd
     }
     return false
