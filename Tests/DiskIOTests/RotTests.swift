@@ -109,6 +109,22 @@ struct RotTests {
     }
   }
 
+  @Test("records are still read after the indexes of closed segments have been removed")
+  func missingIndexes() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let configuration = LogConfiguration(segmentBytesMax: 4000, indexIntervalBytes: 100)
+    var log = try await bench.open(folder, 0, configuration)
+    var random = Seeded(1)
+    let written = try await write(log, &random)
+    try await log.close()
+    for file in try files(bench) where file.path.hasSuffix("index") { unlink(file.path) }
+    log = try await bench.open(folder, 0, configuration)
+    #expect(try await readAll(log, written) == nil)
+    try await log.close()
+  }
+
   @Test("verified batches stay as they are while readers hold them, and only a few readers hold memory")
   func heldByReaders() async throws {
     let bench = try Workbench()

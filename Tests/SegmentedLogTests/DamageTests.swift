@@ -130,6 +130,60 @@ struct DamageTests {
     }
   }
 
+  @Test("a flipped bit is damage, although the write behind its batch is torn", arguments: [300, 20_000])
+  func flippedBeforeTorn(bytes: Int) throws {
+    for (byte, isZeroed) in [(100, true), (11, true), (9, true), (11, false), (9, false)] {
+      let host = try SimulatedHost()
+      let size = try (0..<3).map { _ in try host.append(batch(2, bytes: bytes)).bytes.count }[0]
+      try host.perform()
+      var file = host.disk.files[Self.records]!.current
+      file[size + byte] ^= 4
+      file = file.prefix(2 * size + 70) + [UInt8](repeating: 0, count: isZeroed ? 1024 : 0)
+      host.disk.files[Self.records]!.current = file
+      #expect(opening(host).contains("is damaged at byte \(size)"), "byte \(byte), zeros: \(isZeroed)")
+    }
+  }
+
+  @Test("a flipped bit in the length of a gap is damage, however many offsets the gap covers")
+  func flippedGap() throws {
+    let host = try SimulatedHost()
+    try host.append(RecordBatchHeader.gap(Offset(0)..<Offset(1_000_000), leaderEpoch: .zero))
+    try host.append(batch(2, bytes: 300))
+    try host.perform()
+    host.disk.files[Self.records]!.current[9] ^= 4
+    #expect(opening(host).contains("is damaged at byte 0"))
+  }
+
+  @Test("records that pose as thousands of batches do not make a start read them thousands of times")
+  func posingBatches() throws {
+    final class Counting: LogStorage {
+      let disk: SimulatedDisk
+      var bytes = 0
+      init(_ disk: SimulatedDisk) { self.disk = disk }
+      func fileNames() -> [String] { disk.fileNames() }
+      func size(of file: LogFile) throws(LogFailure) -> Int? { disk.size(of: file) }
+      func readAnew(_ file: LogFile, from position: Int) {}
+      func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
+      {
+        bytes += buffer.count
+        return try disk.read(file, at: position, into: buffer)
+      }
+    }
+    var head = Array(batch(1, bytes: 1_200_000).prefix(RecordBatchHeader.byteCount))
+    head.withUnsafeMutableBytes { RecordBatchStamp.stamp($0, baseOffset: Offset(5), leaderEpoch: .zero) }
+    var builder = RecordBatchBuilder()
+    let heads = Array(repeatElement(head, count: 1000).joined())
+    builder.append(key: nil, value: heads + [UInt8](repeating: 7, count: 1_300_000), timestamp: Timestamp(0))
+    let host = try SimulatedHost()
+    try host.append(try builder.build())
+    try host.perform()
+    host.disk.files[Self.records]!.current.removeLast(100)
+    let disk = Counting(host.disk)
+    let recovery = Recovery(partition: SimulatedHost.partition, configuration: LogConfiguration(), now: Timestamp(0))
+    #expect(try recovery.perform(on: disk).report.cutBytes > 1_300_000)
+    #expect(disk.bytes < 100 << 20)
+  }
+
   @Test("a sector that was written in part is an unfinished write and is cut off")
   func tornSector() throws {
     let (host, batches) = try killed()
@@ -161,6 +215,42 @@ struct DamageTests {
     #expect(opening(host).contains("had been made durable"))
     host.disk.files[Self.records] = nil
     #expect(opening(host).contains("missing"))
+  }
+
+  @Test("index entries that are not in their files yet are no fault of the index", arguments: [false, true])
+  func pendingIndexes(isCheckpointing: Bool) throws {
+    let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 500))
+    for index in 0..<600 { try host.append(batch(1, bytes: 100, timestamp: Int64(index))) }
+    try host.perform()
+    if isCheckpointing { host.ask { log, effects in log.close(into: &effects) } }
+    guard case .lookUp(let search) = host.log.read(from: Offset(5), bytesMax: 1, below: Offset(600), checked: true)
+    else { throw Unexpected(what: "no lookup") }
+    #expect(search.start == nil)
+    let answer = try search.perform(on: host.disk)
+    #expect(answer.batches?.start.offset == Offset(5) && !answer.isIndexWrong)
+  }
+
+  @Test("a truncation keeps the index entries that are in the files, although later ones are not")
+  func cutWithPendingIndexes() throws {
+    let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
+    for index in 0..<300 { try host.append(batch(1, bytes: 100, timestamp: Int64(index))) }
+    try host.perform()
+    let point = try host.log.cutLookUp(to: Offset(290)).perform(on: host.disk)
+    #expect(point.offsetIndexBytes > 0 && point.newest?.timestamp == Timestamp(289))
+  }
+
+  @Test("a truncation does not take its newest timestamp from a flipped time index")
+  func cutWithFlippedTime() throws {
+    let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
+    for index in 0..<20 { try host.append(batch(1, bytes: 100, timestamp: Int64(index))) }
+    host.ask { log, effects in log.close(into: &effects) }
+    try host.perform()
+    let name = LogFile.timeIndex(SegmentID(Offset(0))).name
+    for entry in stride(from: 0, to: host.disk.files[name]!.current.count, by: 12) {
+      host.disk.files[name]!.current[entry + 1] ^= 1
+    }
+    let point = try host.log.cutLookUp(to: Offset(15)).perform(on: host.disk)
+    #expect(point.newest == TimestampedOffset(timestamp: Timestamp(14), offset: Offset(14)))
   }
 
   @Test("missing index files are made anew")

@@ -54,7 +54,8 @@ public struct BatchLookUp: Hashable, Sendable {
       case .invalid(let finding): throw damaged(place, finding)
       }
     }
-    guard let first else { return Answer(batches: nil, isIndexWrong: search.foundFault) }
+    let isIndexWrong = search.foundFault && segment.areIndexesWritten
+    guard let first else { return Answer(batches: nil, isIndexWrong: isIndexWrong) }
 
     let start = place
     guard first.leaderEpoch == epochs.epoch(at: first.baseOffset) else {
@@ -64,7 +65,7 @@ public struct BatchLookUp: Hashable, Sendable {
     guard try scanner.isChecksumRight(first, at: place.position) else {
       throw damaged(place, "the checksum of the record batch with offset \(place.offset) is wrong")
     }
-    guard first.nextOffset <= limit else { return Answer(batches: nil, isIndexWrong: search.foundFault) }
+    guard first.nextOffset <= limit else { return Answer(batches: nil, isIndexWrong: isIndexWrong) }
     place.pass(first)
     // Return the following batches as far as they are intact; the next read will report any damage.
     while case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset),
@@ -76,7 +77,7 @@ public struct BatchLookUp: Hashable, Sendable {
     }
     let found = FoundBatches(
       start: start, sizeInBytes: place.position - start.position, nextOffset: place.offset, version: version)
-    return Answer(batches: found, isIndexWrong: search.foundFault)
+    return Answer(batches: found, isIndexWrong: isIndexWrong)
   }
 
   /// Reads the batches into `memory`, as far as they fit and are intact, so that they need not be read again.

@@ -49,6 +49,13 @@ struct IndexSearch<Storage: LogStorage> {
     for timestamp: Timestamp, scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> LogPosition? {
     guard let entry = try lastEntry(before: timestamp) else { return nil }
+    return try start(of: entry, scanner: &scanner)
+  }
+
+  /// Returns the batch that a time entry names; nil if it does not have that timestamp.
+  mutating func start(
+    of entry: TimestampedOffset, scanner: inout SegmentScanner<Storage>
+  ) throws(LogFailure) -> LogPosition? {
     var place = try start(for: entry.offset, scanner: &scanner)
     while case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) {
       if header.nextOffset > entry.offset {
@@ -100,9 +107,16 @@ struct IndexSearch<Storage: LogStorage> {
     return low
   }
 
+  /// The bytes of an entry. A missing file has none, which is no reason to give up the records.
+  private func bytes(ofEntry index: Int, in file: LogFile, count: Int) throws(LogFailure) -> [UInt8] {
+    do { return try storage.bytes(file, at: index * count, count: count) } catch {
+      guard case .damaged = error else { throw error }
+      return []
+    }
+  }
+
   private mutating func offsetEntry(_ index: Int) throws(LogFailure) -> (relative: Int32, position: Int32)? {
-    let bytes = try storage.bytes(
-      .offsetIndex(segment.id), at: index * IndexLayout.offsetEntryBytes, count: IndexLayout.offsetEntryBytes)
+    let bytes = try bytes(ofEntry: index, in: .offsetIndex(segment.id), count: IndexLayout.offsetEntryBytes)
     let entry = bytes.withUnsafeBytes { bytes -> (relative: Int32, position: Int32)? in
       guard bytes.count == IndexLayout.offsetEntryBytes else { return nil }
       return (bytes.bigEndian(Int32.self, at: 0), bytes.bigEndian(Int32.self, at: 4))
@@ -117,8 +131,7 @@ struct IndexSearch<Storage: LogStorage> {
   }
 
   private mutating func timeEntry(_ index: Int) throws(LogFailure) -> TimestampedOffset? {
-    let bytes = try storage.bytes(
-      .timeIndex(segment.id), at: index * IndexLayout.timeEntryBytes, count: IndexLayout.timeEntryBytes)
+    let bytes = try bytes(ofEntry: index, in: .timeIndex(segment.id), count: IndexLayout.timeEntryBytes)
     guard bytes.count == IndexLayout.timeEntryBytes else {
       foundFault = true
       return nil

@@ -74,10 +74,7 @@ extension SegmentedLog {
     }
     return .lookUp(
       BatchLookUp(
-        segment: SegmentExtent(
-          id: segment.id, end: segmentEnd, offsetIndexBytes: segment.offsetIndexBytes,
-          timeIndexBytes: segment.timeIndexBytes),
-        offset: offset, limit: limit, bytesMax: bytesMax,
+        segment: extent(ofSegmentAt: index), offset: offset, limit: limit, bytesMax: bytesMax,
         start: start.map { LogPosition(offset: $0.offset, segment: segment.id, position: $0.position) },
         epochs: epochs, version: version))
   }
@@ -94,6 +91,18 @@ extension SegmentedLog {
     if segment.id == writtenEnd.segment { return writtenEnd }
     let next = index + 1 < segments.count ? segments[index + 1].base : end.offset
     return LogPosition(offset: next, segment: segment.id, position: segment.sizeInBytes)
+  }
+
+  /// What a search can find in a segment's files.
+  func extent(ofSegmentAt number: Int) -> SegmentExtent {
+    let segment = segments[number]
+    let isActive = number == segments.count - 1
+    return SegmentExtent(
+      id: segment.id, end: readableEnd(ofSegmentAt: number),
+      offsetIndexBytes: segment.offsetIndexBytes - (isActive ? index.offsetPending.count : 0),
+      timeIndexBytes: segment.timeIndexBytes - (isActive ? index.timePending.count : 0),
+      areIndexesWritten: segment.base < checkpoint.end.segment.base
+        || writtenEnd == end && checkpoint.number == checkpointsCount)
   }
 
   func segmentIndex(containing offset: Offset) -> Int {
@@ -134,9 +143,7 @@ extension SegmentedLog {
       guard let newest = segment.newest, newest.timestamp >= timestamp, segment.base < limit,
         segmentEnd.offset > logStartOffset
       else { return nil }
-      return SegmentExtent(
-        id: segment.id, end: segmentEnd, offsetIndexBytes: segment.offsetIndexBytes,
-        timeIndexBytes: segment.timeIndexBytes)
+      return extent(ofSegmentAt: index)
     }
     guard !extents.isEmpty else { return nil }
     return TimeLookUp(segments: extents, timestamp: timestamp, from: logStartOffset, limit: limit)
@@ -148,11 +155,6 @@ extension SegmentedLog {
 
   /// A search for the batch boundary at which to truncate the log so that it ends at or before `offset`.
   public func cutLookUp(to offset: Offset) -> CutLookUp {
-    let index = segmentIndex(containing: offset)
-    let segment = segments[index]
-    return CutLookUp(
-      segment: SegmentExtent(
-        id: segment.id, end: readableEnd(ofSegmentAt: index), offsetIndexBytes: segment.offsetIndexBytes,
-        timeIndexBytes: segment.timeIndexBytes), offset: offset)
+    CutLookUp(segment: extent(ofSegmentAt: segmentIndex(containing: offset)), offset: offset)
   }
 }

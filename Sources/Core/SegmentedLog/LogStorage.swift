@@ -39,6 +39,8 @@ public struct SegmentExtent: Hashable, Sendable {
   public let offsetIndexBytes: Int
   /// The size of its time index.
   public let timeIndexBytes: Int
+  /// False while the last index entries may still be on their way to the files.
+  var areIndexesWritten = true
 
   /// Its first offset.
   public var base: Offset { id.base }

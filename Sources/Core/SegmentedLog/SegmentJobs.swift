@@ -12,11 +12,14 @@ public struct CutLookUp: Hashable, Sendable {
   public func perform(on storage: some LogStorage) throws(LogFailure) -> CutPoint {
     var scanner = SegmentScanner(storage: storage, segment: segment.id, end: segment.end.position)
     var search = IndexSearch(storage: storage, segment: segment)
-    let known = try search.newest(below: offset)
-    var newest = known?.entry
+    var newest = try search.newest(below: offset)?.entry
     // Only batches from the last time entry on can be newer than it.
-    let from = try search.start(for: min(newest?.offset ?? segment.base, offset), scanner: &scanner)
-    var place = from
+    var place = segment.start
+    if let known = newest, let start = try search.start(of: known, scanner: &scanner) {
+      place = start
+    } else {
+      newest = nil
+    }
     scanning: while true {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end where place.offset < min(offset, segment.end.offset):

@@ -135,11 +135,7 @@ extension SegmentedLog {
     let end = target.map { min($0, debt.dirtyEnd) } ?? debt.dirtyEnd
     guard target == nil ? debt.isDue : end > cleaned.cleanedEnd else { return nil }
     let parts = segments.indices.dropLast().filter { segments[$0].base < end }.map { index in
-      CompactionPlan.Part(
-        extent: SegmentExtent(
-          id: segments[index].id, end: readableEnd(ofSegmentAt: index),
-          offsetIndexBytes: segments[index].offsetIndexBytes, timeIndexBytes: segments[index].timeIndexBytes),
-        createdAt: segments[index].createdAt)
+      CompactionPlan.Part(extent: extent(ofSegmentAt: index), createdAt: segments[index].createdAt)
     }
     plannedCleaning = cleaned.lastCleaning + UInt32(parts.count)
     return CompactionPlan(
