@@ -155,6 +155,20 @@ struct ReplacedLogTests {
     #expect(try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/used-by")).count <= 512)
   }
 
+  @Test("a folder that cannot tell who used it last counts as left open")
+  func rottenUse() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    try folder.confirm(UUID128(high: 0, low: 1), epoch: 7)
+    folder.release()
+    let file = URL(fileURLWithPath: "\(bench.path)/used-by")
+    var bytes = try Data(contentsOf: file)
+    bytes[100] ^= 1
+    try bytes.write(to: file)
+    #expect(try bench.folder().isLeftOpen)
+  }
+
   @Test("a log that waits for room is closed only when nothing of it is under way to its files any more")
   func stalled() async throws {
     let bench = try Workbench()

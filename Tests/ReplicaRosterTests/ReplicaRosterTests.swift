@@ -182,4 +182,16 @@ struct ReplicaRosterTests {
     #expect(host.handle(.opened(place, .success(Log()))) == ["delete 1"])
     #expect(host.handle(.removed(place, folder: first)) == ["open 2"])
   }
+
+  @Test("a log that cannot be opened for now may have lost records like the others, and counts as empty")
+  func unopened() {
+    func reaches(_ failure: LogFailure) -> [TopicPartition: LogReach] {
+      FoundReplica<Log>.reaches(among: [FoundReplica(place: place, folder: first, outcome: .failure(failure))])
+    }
+    #expect(
+      reaches(.diskFull(operation: "truncating", file: "manifest")) == [
+        place: LogReach(lastEpoch: .zero, endOffset: .zero)
+      ])
+    #expect(reaches(rot).isEmpty, "that is reported as damage")
+  }
 }

@@ -26,12 +26,14 @@ public struct FoundReplica<Log: ReplicaLog> {
 
   var reach: LogReach? { try? outcome.get().reach }
 
-  /// How far the logs reach that could be opened, for replicas that may have lost their last records. Of several copies,
-  /// the most complete one counts.
+  /// How far the logs reach, for replicas that may have lost their last records. Of several copies, the most complete
+  /// one counts. One that can only be opened later counts as empty.
   public static func reaches(among found: some Sequence<FoundReplica>) -> [TopicPartition: LogReach] {
-    let reaches = found.compactMap { replica in
+    let reaches = found.compactMap { replica -> (TopicPartition, LogReach)? in
+      if case .failure(let failure) = replica.outcome, !failure.isPassing { return nil }
       // Even an empty log may lead, if no other one has more.
-      replica.reach.map { (replica.place, LogReach(lastEpoch: $0.lastEpoch ?? .zero, endOffset: $0.endOffset)) }
+      let reach = replica.reach ?? .nothing
+      return (replica.place, LogReach(lastEpoch: reach.lastEpoch ?? .zero, endOffset: reach.endOffset))
     }
     return Dictionary(reaches, uniquingKeysWith: max)
   }

@@ -22,6 +22,13 @@ public struct FolderUse: Hashable, Sendable {
   /// For a folder that has never been used.
   init() {}
 
+  /// For a folder whose file is unreadable. Nothing says that its logs have been closed.
+  static var unknown: FolderUse {
+    var use = FolderUse()
+    use.writer = noID
+    return use
+  }
+
   /// Adds a process that is about to register. If there are too many, the oldest unconfirmed one is dropped.
   mutating func begin(_ process: UUID128) {
     // Not only in `confirm`: the process serves even if there is no room or descriptor to note that.

@@ -81,7 +81,7 @@ public final class LogFolder: Sendable {
     try SystemCalls.makeFolder(path)
     lock = try FolderLock(path)
     let used = try SystemCalls.contents(path + "/" + FolderUse.fileName, bytesMax: 4096)
-    lastUse = Mutex(used.flatMap(FolderUse.init(decoding:)) ?? FolderUse())
+    lastUse = Mutex(used.map { FolderUse(decoding: $0) ?? .unknown } ?? FolderUse())
     let name = path + "/" + Self.identityName
     if let bytes = try SystemCalls.contents(name, bytesMax: 4096) {
       let identity = try Self.decode(bytes, name)
