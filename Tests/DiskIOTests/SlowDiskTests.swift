@@ -49,14 +49,19 @@ struct SlowDiskTests {
 
     // Writes are accepted until too much is waiting, and then refused. Other logs are not affected.
     let large = ByteSlice(try batch(1, bytes: 9000))
-    let (taken, failure) = try await late.get { log -> (Int, LogFailure?) in
-      for count in 0..<1000 {
-        do throws(LogFailure) {
-          try log.append(large, leaderEpoch: .zero, sync: .immediately, now: wallClock())
-        } catch { return (count, error) }
+    func fill(withCopies isCopy: Bool) async throws -> (Int, LogFailure?) {
+      try await late.get { log in
+        for count in 0..<1000 {
+          do throws(LogFailure) {
+            try log.append(large, leaderEpoch: .zero, sync: .immediately, now: wallClock(), isCopy: isCopy)
+          } catch { return (count, error) }
+        }
+        return (1000, nil)
       }
-      return (1000, nil)
     }
+    let (taken, failure) = try await fill(withCopies: false)
+    let (copied, _) = try await fill(withCopies: true)
+    #expect((10...13).contains(copied), "producers leave room for what leaders send")
     #expect((10...13).contains(taken))
     let refusal = try #require(failure)
     #expect(refusal.reason == .resourceExhausted && refusal.description.contains("the disk is behind"))
@@ -65,8 +70,8 @@ struct SlowDiskTests {
     held.end()
     let outcomes = try await waiting.value
     #expect(outcomes.allSatisfy { if case .success = $0.result { true } else { false } })
-    try await Self.until("everything on the disk") { [taken] in
-      try await late.get { $0.syncedEndOffset == Offset(Int64(3 + taken)) && $0.waitingBytes == 0 }
+    try await Self.until("everything on the disk") {
+      try await late.get { $0.syncedEndOffset == Offset(Int64(3 + taken + copied)) && $0.waitingBytes == 0 }
     }
     _ = try await late.append([batch()])
     try await late.close()

@@ -329,8 +329,15 @@ struct FollowerTests {
   func twice() throws {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10)
-    #expect(try bench.receive([(0, 10, 5)], epoch: 5) == [])
+    #expect(try bench.receive([], epoch: 5, from: 8) == [])
     #expect(try bench.receive([], epoch: 5, from: 12).asked.map(\.logEndOffset) == [Offset(10)])
+  }
+
+  @Test("it asks again if the leader starts over, as that does when it gets the same question twice")
+  func startedOver() throws {
+    var bench = try Bench()
+    _ = try bench.receiveAsFollower(10)
+    #expect(try bench.receive([(0, 10, 5), (10, 5, 5)], epoch: 5).asked.map(\.logEndOffset) == [Offset(10)])
   }
 
   @Test("it cuts its log to where the leader's last common epoch ends in both, and asks again")

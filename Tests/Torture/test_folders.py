@@ -5,6 +5,8 @@ import shutil
 import pytest
 
 from Harness.cluster import until
+from Harness.stubs import broker, types
+from Torture.ailing import AilingDisk
 from Torture.machines import BROKERS
 from Torture.test_disks import PARTITIONS, TOPIC, Cluster, Writer
 
@@ -89,3 +91,27 @@ def test_a_replica_that_cannot_be_deleted_leaves_its_disk_in_use(stopped):
     cluster.words("topics", "delete", TOPIC)
     until("the attempt", lambda: "replica not deleted" in cluster.log(LAST).read_text())
     assert "disk folder failed" not in cluster.log(LAST).read_text()
+
+
+@pytest.mark.parametrize("calls", ["write sync", "write sync hang"])
+def test_a_follower_goes_on_copying_to_its_other_folder_when_one_fails(scratch, calls):
+    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"})
+    cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
+    with cluster:
+        assert cluster.create_topic(TOPIC, 24, 3) is None
+        assert cluster.create_topic("late", 3, 1) is None
+        cluster.wait_in_sync()
+        writer = Writer(cluster)
+        for partition in range(24):
+            writer.write(partition)
+        failing = {int(log.name.rpartition("-")[2]) for log in cluster.folder("broker-2").glob("a/*-*-*-*-*-*")}
+        followed = next(p.partition for p in cluster.partitions(TOPIC) if p.leader_id == 1 and p.partition in failing)
+        late = next(p.partition for p in cluster.partitions("late") if p.leader_id == 1)
+        request = broker.ProduceRequest(topic="late", partition=late, records=[types.Record(value=b"to be copied")])
+        cluster.broker("broker-1").Produce(request, timeout=10)
+        cluster.ailing.fail(calls)
+        # More than a leader has in flight to the replicas of one broker that are catching up.
+        for _ in range(8):
+            writer.write(followed, seconds=40, size=900_000)
+        cluster.words("partitions", "reassign", f"late:{late}=1,2")
+        until("a copy on broker 2", lambda: 2 in cluster.partitions("late")[late].in_sync_replicas, 30)

@@ -303,17 +303,25 @@ struct HTTP2SessionTests {
     #expect(kept.bytes > 30_000)
   }
 
-  @Test("large messages count towards the budget of the process while they are held")
-  func budget() throws {
-    let pair = SessionPair()
-    let (stream, _) = try pair.open()
-    pair.server.onRequest = nil
-    stream.send([UInt8](repeating: 1, count: 100_000))
-    pair.pump()
-    let storage = MessageMemory.shared.storage(for: 50_000)
-    MessageMemory.shared.charge(storage, 50_000)
-    // Other tests use the same budget meanwhile.
-    withExtendedLifetime(storage) { #expect(MemoryBudget.received.heldBytes >= 50_000) }
-    #expect(pair.server.requests[0].handler.messages.first?.count == 100_000)
+  @Test("large messages count towards the budget while they are held, and only exempt streams may exceed it")
+  func budget() async {
+    // The budget belongs to the process, so this needs one of its own.
+    await #expect(processExitsWith: .success) {
+      MemoryBudget.received.setLimit(150_000)
+      let pair = SessionPair()
+      var held: [ByteSlice] = []
+      for isExempt in [false, false, true] {
+        pair.server.onRequest = { stream, handler in
+          stream.heedsBudget = !isExempt
+          handler.onMessage = { held.append($0) }
+        }
+        try pair.open().0.send([UInt8](repeating: 1, count: 100_000))
+        pair.pump()
+      }
+      #expect(pair.server.requests.map(\.handler.messages.count) == [1, 0, 1])
+      #expect(MemoryBudget.received.heldBytes == 200_000)
+      held = []
+      #expect(MemoryBudget.received.heldBytes == 0)
+    }
   }
 }

@@ -153,13 +153,13 @@ extension Partition {
     return true
   }
 
-  /// Appends batches that continue this replica's log. Anything else means that some were lost, so it asks the leader
-  /// again.
+  /// Appends batches that continue this replica's log. Anything else means that the two are out of step, so it asks
+  /// the leader again.
   mutating func take(_ delivery: ReplicaBatches, _ moment: Moment, into effects: inout [PartitionEffect]) {
     guard case .follower(let following) = role, following.stage == .copying, following.epoch == delivery.leaderEpoch
     else { return }
-    // Ignores duplicates.
-    guard delivery.baseOffset >= log.logEndOffset else { return }
+    // Old news. Old batches are different: the leader has started over, and would wait for credit for them.
+    if delivery.batches.isEmpty, delivery.baseOffset < log.logEndOffset { return }
     guard isContinuation(delivery, moment.history.epochs.latest) else { return askLeader(moment, into: &effects) }
     for (index, batch) in delivery.batches.enumerated() {
       guard let epoch = batch.leaderEpoch else { return }

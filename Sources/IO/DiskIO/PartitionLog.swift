@@ -159,16 +159,15 @@ public final class PartitionLog {
   /// The batch must have been validated. It is neither copied nor changed, except that its 61-byte header is stamped in
   /// a copy. `logAppendTime`, if given, becomes the timestamp of all its records. `completion` runs when the batch is
   /// written, or synced unless `sync` is `never`, or when it has been given up, which frees its offsets again. A
-  /// batch that `isCopy` of a leader's counts only with its size: replication has its own limits.
+  /// batch that `isCopy` of a leader's counts only with its size, and has room of its own: producers must not hold up
+  /// replication.
   @discardableResult
   public func append(
     _ batch: ByteSlice, leaderEpoch: LeaderEpoch, sync: SyncDemand, now: Timestamp,
     logAppendTime: Timestamp? = nil, isCopy: Bool = false, completion: ((Result<Void, LogFailure>) -> Void)? = nil
   ) throws(LogFailure) -> Appended {
     try checkOpen()
-    guard waitingBytes <= waitingBytesMax else {
-      throw .overloaded(waitingBytes: waitingBytes)
-    }
+    guard waitingBytes <= (isCopy ? 2 : 1) * waitingBytesMax else { throw .overloaded(waitingBytes: waitingBytes) }
     let (head, bytes) = thread.copyHead(batch, count: RecordBatchHeader.byteCount)
     let body = batch[RecordBatchHeader.byteCount..<batch.count]
     if let logAppendTime {

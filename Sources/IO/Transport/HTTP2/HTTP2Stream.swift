@@ -41,6 +41,8 @@ final class HTTP2Stream {
   private(set) var isPaused = false
   /// True while the handler is not done with the last message. Not even the end is delivered then.
   private var isHeld = false
+  /// False if its messages are accepted even when the process's budget for them is used up.
+  var heedsBudget = true
   private var isWanted: Bool { !isPaused && !isHeld }
 
   // Sending.
@@ -236,7 +238,7 @@ final class HTTP2Stream {
     isDelivering = false
     endHasCome = false
     endIsTold = false
-    (isPaused, isHeld) = (false, false)
+    (isPaused, isHeld, heedsBudget) = (false, false, true)
     uncredited = 0
     outbound.removeAll()
     ending = .open
@@ -280,7 +282,7 @@ final class HTTP2Stream {
     uncredited += bytes.count
     var rest = bytes
     let messageBytesMax = session?.limits.messageBytesMax ?? 0
-    let heedsBudget = session?.limits.heedsBudget ?? true
+    let heedsBudget = heedsBudget && session?.limits.heedsBudget ?? true
     while !isDiscarding {
       switch assembler.take(&rest, messageBytesMax: messageBytesMax, heedsBudget: heedsBudget, for: handler) {
       case .needsMore:

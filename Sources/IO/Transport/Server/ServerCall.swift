@@ -243,6 +243,8 @@ final class ServerCall {
 
   // MARK: Back-pressure
 
+  func exemptFromBudget() { stream.heedsBudget = false }
+
   func pauseReceiving() { stream.pauseReceiving() }
   func resumeReceiving() { stream.resumeReceiving() }
 

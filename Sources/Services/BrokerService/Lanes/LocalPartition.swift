@@ -47,6 +47,8 @@ final class LocalPartition {
   private var early = EarlyWrites()
   /// When this replica was last read from while it was a follower.
   private var readAsFollower: Instant?
+  /// True while it does not follow its leader, because its disk hangs.
+  private var isSuspended = false
   private static let readersPatience = Duration.seconds(30)
   /// It is visited every turn for this many turns after an event, unless it is the only replica.
   private static let restlessTurns = 3
@@ -258,7 +260,7 @@ final class LocalPartition {
       wakeAll()
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
-    case .askLeader(let leader, let position): lane.replication.ask(leader, position, for: self)
+    case .askLeader(let leader, let position): if !isSuspended { lane.replication.ask(leader, position, for: self) }
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
     case .syncLog: log.syncNow()
@@ -300,6 +302,7 @@ final class LocalPartition {
     visitTurn = .max
     log.mend()
     chooseCaching()
+    suspendWhileHanging()
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
     decide(.timeElapsed, at: now)
@@ -319,14 +322,14 @@ final class LocalPartition {
   private var turnsToVisit: Int? {
     let quiet = lane.visitTurn - eventTurn
     if quiet < Self.restlessTurns && hasOtherReplicas || !early.isEmpty || log.wantsMending { return 1 }
-    if !deletions.isEmpty || state.hasUnsettledStart { return 1 }
+    if !deletions.isEmpty || state.hasUnsettledStart || isSuspended { return 1 }
     switch state.role {
     case .leader(let leadership):
       if leadership.inSync.proposal != nil { return 1 }
       guard leadership.replicas.count > 1, quiet <= lagTurns else { return nil }
       return leadership.highWatermark < log.logEndOffset || lane.visitTurn - roleTurn <= lagTurns ? 1 : nil
     case .follower:
-      if state.watchesTime { return 1 }
+      if state.watchesTime || !holdsAll { return 1 }
       guard !log.passesCache, let readAsFollower else { return nil }
       return Int((readAsFollower + Self.readersPatience - loop.now) / BrokerLane.visitInterval) + 1
     case .leaderless, .failed: return nil
@@ -344,6 +347,16 @@ final class LocalPartition {
   private func chooseCaching() {
     guard case .follower = state.role else { return log.passesCache = false }
     log.passesCache = readAsFollower.map { loop.now - $0 > Self.readersPatience } ?? true
+  }
+
+  /// Stops following while the disk hangs. The leader limits what is in flight for all replicas together, so what cannot
+  /// be written here would hold up those on other disks.
+  private func suspendWhileHanging() {
+    let leader: BrokerID? = if case .follower(let following) = state.role { following.leader } else { nil }
+    let wasSuspended = isSuspended
+    isSuspended = leader != nil && lane.health.isHanging(folder)
+    guard let leader, isSuspended != wasSuspended else { return }
+    if isSuspended { lane.replication.forget(place) } else { leaderConnected(leader) }
   }
 
   /// Frees memory that only a busy replica needs.
@@ -552,6 +565,7 @@ final class LocalPartition {
   /// Gives up the log. Waiting readers are woken, to go on at another broker.
   private func fail(_ refusal: Refusal) {
     handle(.logFailed(refusal))
+    lane.replication.forget(place)
     for write in early.takeAll() { refuse(write) }
     wakeAll()
   }

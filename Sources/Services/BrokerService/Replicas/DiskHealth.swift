@@ -100,6 +100,9 @@ final class DiskHealth: Sendable {
     tellChanged()
   }
 
+  /// True while the folder's disk does not answer.
+  func isHanging(_ folder: UUID128) -> Bool { state.withLock { $0.hanging.contains(folder) } }
+
   /// Notes how many bytes balancing may add to the folder.
   func note(_ folder: UUID128, roomBytes: Int) { state.withLock { $0.rooms[folder] = roomBytes } }
 
