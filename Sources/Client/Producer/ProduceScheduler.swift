@@ -183,8 +183,8 @@ struct ProduceScheduler {
     return request.attempts == attempt
   }
 
-  /// The request has been written.
-  mutating func succeeded(_ slot: Slot, _ number: ProduceWindow.Number) {
+  /// The request is over, and leaves no gap in the sequence numbers.
+  mutating func settled(_ slot: Slot, _ number: ProduceWindow.Number) {
     release(windows[slot].move(number, to: .over))
   }
 
@@ -219,7 +219,7 @@ struct ProduceScheduler {
     mayRepeat: Bool = true, using generator: inout some RandomNumberGenerator
   ) -> Verdict {
     if isNumbered, error.reason == .duplicateSequence {
-      succeeded(slot, number)
+      settled(slot, number)
       return .written
     }
     guard mayRepeat else {
@@ -232,7 +232,7 @@ struct ProduceScheduler {
       gaveUp(slot, number)
       return .fail
     case .retry(let delay, let refreshesMetadata):
-      if isNumbered, error.leavesOutcomeOpen { windows[slot].lostAnswer(number) }
+      if error.leavesOutcomeOpen { windows[slot].lostAnswer(number) }
       if isNumbered, asksForNewNumbers(error, slot, number) {
         release(windows[slot].move(number, to: .misplaced))
         windows[slot].broke()

@@ -18,7 +18,7 @@ extension ProduceSender {
       if let detail = response.partitions.first?.error ?? response.error {
         failed(turn, NewswireError(detail))
       } else {
-        scheduler.succeeded(turn.slot, turn.number)
+        scheduler.settled(turn.slot, turn.number)
         written(turn, response.partitions.first, topicID: response.topicID)
       }
     case .failure(let error):
@@ -45,7 +45,8 @@ extension ProduceSender {
     _ turn: ProduceScheduler.Turn, _ answer: NewswireV1.ProducedPartition?, topicID: [UInt8] = []
   ) {
     guard let request = requests[turn.number] else { return }
-    let offset = answer.map(\.baseOffset).flatMap { $0 >= 0 && options.acks != .none ? $0 : nil }
+    let possible = 0...Int64.max - Int64(request.run.recordsCount)
+    let offset = answer.map(\.baseOffset).flatMap { possible.contains($0) && options.acks != .none ? $0 : nil }
     request.result = .success(
       RecordMetadata(
         topic: request.partition.topic, partition: request.partition.partition,
@@ -74,7 +75,7 @@ extension ProduceSender {
       }
     case .misplaced: doubt(slot, error, wasBroken: wasBroken)
     case .fail:
-      request.result = .failure(error)
+      request.result = .failure(outcome(slot, turn.number, error))
       if error.reason == .fencedProducerEpoch, let id = numbers[slot].take()?.next.id {
         identity?.discard(id)
       }
@@ -183,9 +184,34 @@ extension ProduceSender {
 
   /// Gives up one request.
   func giveUp(_ slot: Slot, _ number: ProduceWindow.Number, _ error: NewswireError) {
-    if requests[number]?.result == nil { requests[number]?.result = .failure(error) }
+    if requests[number]?.result == nil { requests[number]?.result = .failure(outcome(slot, number, error)) }
     scheduler.gaveUp(slot, number)
     tellInOrder(slot)
+  }
+
+  /// The error to report for a request. One that sounds definite would invite the caller to write the records twice.
+  private func outcome(_ slot: Slot, _ number: ProduceWindow.Number, _ error: NewswireError) -> NewswireError {
+    guard !error.leavesOutcomeOpen, error.reason != .closed, error.reason != .unknownTopic,
+      scheduler.requests(of: slot).contains(where: { $0.number == number && $0.mayBeWritten })
+    else { return error }
+    return NewswireError(
+      .outcomeUnknown,
+      "records for partition \(partition(of: slot)) may have been written or not: an answer was lost, and then: "
+        + error.message)
+  }
+
+  /// Gives up the records for a new request, whose time has run out while they waited for others.
+  func expire(_ run: ProduceRun, _ turn: ProduceScheduler.Turn) {
+    let request = Request(run: run, partition: partition(of: turn.slot), bytes: .empty)
+    request.result = .failure(
+      NewswireError(
+        .deadlineExceeded,
+        "records for partition \(request.partition) were not sent within \(options.deliveryTimeout), because earlier "
+          + "ones took too long", isRetriable: true))
+    requests[turn.number] = request
+    // They have no sequence numbers, so none are missing.
+    scheduler.settled(turn.slot, turn.number)
+    tellInOrder(turn.slot)
   }
 
   /// Gives up all records that have not been taken yet, unless earlier requests are still unfinished.

@@ -167,6 +167,18 @@ final class ProduceSender {
   /// being told.
   func learned(_ topic: MetadataCache.Topic) { updated(link.cache.topics[topic.name] ?? topic) }
 
+  /// Looks up a topic for callers that do not wait.
+  func lookUp(_ name: String) {
+    link.resolve(name) { [weak self, shared] result in
+      switch result {
+      case .success(let topic):
+        self?.learned(topic)
+        shared.endLookUp(of: name, error: nil)
+      case .failure(let error): shared.endLookUp(of: name, error: error)
+      }
+    }
+  }
+
   /// Handles new partitions and leaders of a topic.
   func updated(_ topic: MetadataCache.Topic) {
     shared.update(topic, available: link.cache.led(topic.name))
@@ -228,7 +240,7 @@ final class ProduceSender {
       while let turn = scheduler.next(leaderOf: { leader(of: $0) }) { send(turn) }
     }
     if scheduler.hasLeaderless { for slot in scheduler.leaderless { link.refresh(partition(of: slot).topic) } }
-    if canSend || failure != nil, requests.isEmpty, !scheduler.hasLeaderless {
+    if canSend || failure != nil, requests.isEmpty, !scheduler.hasLeaderless, !isDoubting {
       finishIdleActions()
     } else if sweepTimer == nil {
       sweepTimer = loop.schedule(after: Self.sweepInterval) { [weak self] in
@@ -237,6 +249,9 @@ final class ProduceSender {
       }
     }
   }
+
+  /// True if records wait until it is known whether earlier ones have been lost.
+  private var isDoubting: Bool { doubts.keys.contains(where: shared.isReady) }
 
   /// True if there is a producer ID or none is needed.
   private func isIdentified() -> Bool {
@@ -278,6 +293,7 @@ final class ProduceSender {
     let slot = turn.slot
     if turn.isNew {
       guard let run = shared.take(slot) else { return scheduler.dropped(slot, turn.number) }
+      guard loop.now < run.openedAt + options.deliveryTimeout else { return expire(run, turn) }
       let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp(slot, run.recordsCount))
       requests[turn.number] = Request(run: run, partition: partition(of: slot), bytes: bytes)
       scheduler.took(slot, turn.number, bytes: bytes.count)

@@ -73,6 +73,8 @@ public final class Producer: Sendable {
   }
 
   /// Buffers a record if that is possible immediately; returns false if `enqueue` would have to wait.
+  ///
+  /// The first record for a topic starts its lookup. If that fails, a later call throws.
   public func tryEnqueue(_ record: ProducerRecord) throws -> Bool {
     try isAdded(add(record).outcome, topic: record.topic)
   }
@@ -156,6 +158,7 @@ public final class Producer: Sendable {
     case .full: return false
     case .unknownTopic:
       if shared.isClosed { throw NewswireError.closed("the producer") }
+      if try shared.beginLookUp(of: topic) { sender.execute { $0.lookUp(topic) } }
       return false
     case .partitionOutOfRange, .tooLarge: throw refusal(outcome, topic)
     }

@@ -14,7 +14,20 @@ struct ProducerIntake {
     let answer: PendingAnswer<RecordMetadata>
   }
 
+  /// A task waiting for a flush, and the first failure that it has to report.
+  struct Flusher {
+    let answer: PendingAnswer<Void>
+    var failure: NewswireError?
+  }
+
+  /// The lookup of a topic for callers that do not wait.
+  enum LookUp {
+    case underWay
+    case failed(NewswireError)
+  }
+
   var accumulator: RecordAccumulator
+  var lookUps: [String: LookUp] = [:]
   private var random = SystemRandom()
   /// The tasks waiting for records of each partition, ordered by record number.
   private var waiters: [Queue<Waiter>] = []
@@ -23,7 +36,7 @@ struct ProducerIntake {
   private var failure: NewswireError?
   private(set) var isClosed = false
   private(set) var flushes = FlushTracker()
-  private var flushers: [FlushTracker.Ticket: PendingAnswer<Void>] = [:]
+  private var flushers: [FlushTracker.Ticket: Flusher] = [:]
   /// For each partition, the number after its last settled record.
   private var answered: [Int64] = []
 
@@ -48,24 +61,24 @@ struct ProducerIntake {
     return answer
   }
 
-  /// Settles all records of the partition up to the run's end. Returns the record waiters and flushes that are now
-  /// complete.
-  mutating func settle(
-    _ run: ProduceRun, error: NewswireError?
-  ) -> (waiters: Handful<Waiter>, flushers: [PendingAnswer<Void>], flushError: NewswireError?) {
+  /// Removes the tasks that wait for the partition's records up to the run's end.
+  mutating func takeWaiters(of run: ProduceRun) -> Handful<Waiter> {
     let slot = run.slot
-    while answered.count <= slot { answered.append(0) }
-    answered[slot] = run.endNumber
     var done = Handful<Waiter>.none
     while waiters.count > slot, let first = waiters[slot].first, first.number < run.endNumber {
       done.append(first)
       _ = waiters[slot].popFirst()
     }
-    if let error, done.count < run.recordsCount, failure == nil { failure = error }
-    let tickets = flushes.answered(slot, endNumber: run.endNumber)
-    guard !tickets.isEmpty else { return (done, [], nil) }
-    defer { failure = nil }
-    return (done, tickets.compactMap { flushers.removeValue(forKey: $0) }, failure)
+    return done
+  }
+
+  /// Settles all records of the partition up to the run's end. Returns the flushes that are now complete.
+  mutating func settle(_ run: ProduceRun) -> [Flusher] {
+    while answered.count <= run.slot { answered.append(0) }
+    answered[run.slot] = run.endNumber
+    let tickets = flushes.answered(run.slot, endNumber: run.endNumber)
+    if !tickets.isEmpty { failure = nil }
+    return tickets.compactMap { flushers.removeValue(forKey: $0) }
   }
 
   /// Registers a flush of all records added so far. If there is nothing to wait for, returns false and any pending
@@ -79,12 +92,15 @@ struct ProducerIntake {
       defer { failure = nil }
       return (false, failure)
     }
-    flushers[ticket] = answer
+    flushers[ticket] = Flusher(answer: answer, failure: failure)
     return (true, nil)
   }
 
-  /// Records a failure that no record's answer reports.
-  mutating func fail(_ error: NewswireError) { failure = failure ?? error }
+  /// Records a failure that no record's answer reports, for all flushes that wait and for the next one.
+  mutating func fail(_ error: NewswireError) {
+    failure = failure ?? error
+    flushers = flushers.mapValues { Flusher(answer: $0.answer, failure: $0.failure ?? error) }
+  }
 
   /// Stops accepting records.
   mutating func close() { isClosed = true }

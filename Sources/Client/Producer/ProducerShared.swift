@@ -44,6 +44,23 @@ final class ProducerShared: Sendable {
   /// Makes the next flush throw `error`, unless an earlier failure is already pending.
   func fail(_ error: NewswireError) { intake.withLock { $0.fail(error) } }
 
+  /// True if the topic is not being looked up yet, so that the caller has to. Throws once if that has failed.
+  func beginLookUp(of topic: String) throws(NewswireError) -> Bool {
+    try intake.withLock { (intake) throws(NewswireError) in
+      switch intake.lookUps.updateValue(.underWay, forKey: topic) {
+      case nil: return true
+      case .underWay: return false
+      case .failed(let error):
+        intake.lookUps[topic] = nil
+        throw error
+      }
+    }
+  }
+
+  func endLookUp(of topic: String, error: NewswireError?) {
+    intake.withLock { $0.lookUps[topic] = error.map { .failed($0) } }
+  }
+
   func close() {
     intake.withLock { $0.close() }
     gate.close()
@@ -82,20 +99,28 @@ final class ProducerShared: Sendable {
 
   /// Settles the records of a run and completes the answers that waited for them.
   func settle(_ run: ProduceRun, _ result: Result<RecordMetadata, NewswireError>) {
-    var error: NewswireError?
-    if case .failure(let failure) = result { error = failure }
-    let (waiters, flushers, flushError) = intake.withLock { $0.settle(run, error: error) }
-    for waiter in waiters {
-      switch result {
-      case .success(var metadata):
-        metadata.offset = metadata.offset.map { $0 + (waiter.number - run.firstNumber) }
+    switch result {
+    case .success(let first):
+      let (waiters, flushers) = intake.withLock { ($0.takeWaiters(of: run), $0.settle(run)) }
+      for waiter in waiters {
+        var metadata = first
+        metadata.offset = first.offset.map { $0 + (waiter.number - run.firstNumber) }
         waiter.answer.give(.success(metadata))
-      case .failure(let error): waiter.answer.give(.failure(error))
       }
+      complete(flushers)
+    case .failure(let error):
+      // Tasks that have been cancelled are not told.
+      let toldCount = intake.withLock { $0.takeWaiters(of: run) }.count { $0.answer.give(.failure(error)) }
+      if toldCount < run.recordsCount { fail(error) }
+      complete(intake.withLock { $0.settle(run) })
     }
-    var isTold = false
-    for flusher in flushers where flusher.give(flushError.map { .failure($0) } ?? .success(())) { isTold = true }
-    // The waiting tasks were cancelled, so the next flush reports the failure.
-    if let flushError, !isTold { fail(flushError) }
+  }
+
+  private func complete(_ flushers: [ProducerIntake.Flusher]) {
+    for flusher in flushers {
+      let isTold = flusher.answer.give(flusher.failure.map { .failure($0) } ?? .success(()))
+      // The task has been cancelled, so the next flush reports the failure.
+      if !isTold, let failure = flusher.failure { fail(failure) }
+    }
   }
 }

@@ -20,6 +20,8 @@ final class FakeCluster: Sendable {
     /// Appends, and then ends the call with this code.
     case endCall(StatusCode)
     case delay(Duration)
+    /// Appends, but answers with this offset.
+    case claimOffset(Int64)
   }
 
   struct Log: Sendable {

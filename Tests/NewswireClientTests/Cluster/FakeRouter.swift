@@ -122,13 +122,14 @@ extension FakeCluster {
     if case .refuse(let reason)? = fault { throw refusal(reason) }
     if case .delay(let delay)? = fault { try await Task.sleep(for: delay) }
     try checkLeader(request.topic, partition, at: id, context)
-    let (base, count) = try append(request.topic, partition, request.batches.slice?.array ?? [])
+    var (base, count) = try append(request.topic, partition, request.batches.slice?.array ?? [])
     switch fault {
     case .loseAnswerAndProducers?:
       state.withLock { $0.topics[request.topic]!.logs[partition].producers = [:] }
       fallthrough
     case .loseAnswer?: throw Status(.unavailable, "the answer is lost")
     case .endCall(let code)?: throw Status(code, "the call is over")
+    case .claimOffset(let offset)?: base = offset
     default: break
     }
     return .init(

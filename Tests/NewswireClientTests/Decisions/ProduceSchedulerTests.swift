@@ -45,7 +45,7 @@ struct ProduceSchedulerTests {
     #expect(turns.map(\.slot) == [0])
     scheduler.becameReady(0, leader: 1)
     #expect(drain(&scheduler, leaders: [1]) == [])
-    scheduler.succeeded(0, turns[0].number)
+    scheduler.settled(0, turns[0].number)
     #expect(scheduler.popOver(0) == turns[0].number)
     scheduler.becameReady(0, leader: 1)
     #expect(drain(&scheduler, leaders: [1]).count == 1)
@@ -56,10 +56,10 @@ struct ProduceSchedulerTests {
     var scheduler = scheduler(requests: 10, window: 5)
     let numbers = fill(&scheduler)
     #expect(numbers.count == 5)
-    for number in numbers[1...] { scheduler.succeeded(0, number) }
+    for number in numbers[1...] { scheduler.settled(0, number) }
     #expect(scheduler.popOver(0) == nil)
     #expect(fill(&scheduler) == [])
-    scheduler.succeeded(0, numbers[0])
+    scheduler.settled(0, numbers[0])
     #expect((0..<5).map { _ in scheduler.popOver(0) } == numbers)
     #expect(fill(&scheduler).count == 5)
   }
@@ -73,9 +73,9 @@ struct ProduceSchedulerTests {
     let turns = drain(&scheduler, leaders: leaders)
     #expect(Set(turns.map(\.slot)) == [0, 1, 4])
     #expect(scheduler.inFlight == 3)
-    scheduler.succeeded(1, turns.first { $0.slot == 1 }!.number)
+    scheduler.settled(1, turns.first { $0.slot == 1 }!.number)
     #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [2])
-    scheduler.succeeded(0, turns.first { $0.slot == 0 }!.number)
+    scheduler.settled(0, turns.first { $0.slot == 0 }!.number)
     #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [3])
   }
 
@@ -93,7 +93,7 @@ struct ProduceSchedulerTests {
     for slot in 20..<40 { scheduler.becameReady(slot, leader: 1) }
     // Enough partitions are waiting for another request, but enough bytes are in flight.
     #expect([send(600), send(100)] == [4, nil])
-    scheduler.succeeded(4, 4)
+    scheduler.settled(4, 4)
     #expect(scheduler.inFlight == 4)
     #expect([send(100), send(100)] == [5, 6])
   }
@@ -121,7 +121,7 @@ struct ProduceSchedulerTests {
     scheduler.becameReady(1, leader: 1)
     let first = drain(&scheduler, leaders: [1, 1])
     #expect(first.map(\.slot) == [0])
-    scheduler.succeeded(0, first[0].number)
+    scheduler.settled(0, first[0].number)
     let second = scheduler.next(leaderOf: { _ in 2 })
     #expect(second?.slot == 1)
     #expect(second?.broker == 2)
@@ -131,7 +131,7 @@ struct ProduceSchedulerTests {
   func takeover() {
     var scheduler = scheduler(window: 5)
     let numbers = fill(&scheduler)
-    scheduler.succeeded(0, numbers[1])
+    scheduler.settled(0, numbers[1])
     scheduler.leaderChanged(0, to: 2)
     let turns = drain(&scheduler, leaders: [2])
     #expect(turns.map(\.number) == [numbers[0]] + numbers[2...])
@@ -204,7 +204,7 @@ struct ProduceSchedulerTests {
       return
     }
     #expect(fail(&scheduler, numbers[1], .outOfOrderSequence) == .misplaced)
-    scheduler.succeeded(0, numbers[3])
+    scheduler.settled(0, numbers[3])
     #expect(scheduler.renumberable(0) == nil)
     scheduler.rested(0, leader: 1)
     scheduler.becameReady(0, leader: 1)
@@ -227,7 +227,7 @@ struct ProduceSchedulerTests {
       Issue.record("the first may still come")
       return
     }
-    scheduler.succeeded(0, numbers[0])
+    scheduler.settled(0, numbers[0])
     #expect(scheduler.popOver(0) == numbers[0])
     // It was sent after the first one, and is therefore retried once more.
     guard case .retry = fail(&scheduler, numbers[2], .outOfOrderSequence) else {
