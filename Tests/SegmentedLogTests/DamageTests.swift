@@ -144,6 +144,17 @@ struct DamageTests {
     }
   }
 
+  @Test("a write that is torn at the last byte of a batch is cut off")
+  func tornAtLastByte() throws {
+    let host = try SimulatedHost()
+    var builder = RecordBatchBuilder()
+    builder.append(key: nil, value: [1], headers: [RecordHeader(key: "h", value: [0x55])], timestamp: Timestamp(0))
+    let size = try host.append(try builder.build()).bytes.count
+    try host.perform()
+    host.disk.files[Self.records]!.current.replaceSubrange((size - 1)..., with: [UInt8](repeating: 0, count: 100))
+    #expect(try host.reopen().cutBytes == size + 99)
+  }
+
   @Test("a flipped bit in the length of a gap is damage, however many offsets the gap covers")
   func flippedGap() throws {
     let host = try SimulatedHost()

@@ -60,12 +60,8 @@ extension SegmentedLog {
     guard let index = segments.firstIndex(where: { $0.id == id }), index < segments.count - 1,
       writtenEnd.offset >= segments[index + 1].base
     else { return nil }
-    let segment = segments[index]
-    let end = LogPosition(offset: segments[index + 1].base, segment: id, position: segment.sizeInBytes)
     return IndexRebuild(
-      segment: SegmentExtent(
-        id: id, end: end, offsetIndexBytes: segment.offsetIndexBytes, timeIndexBytes: segment.timeIndexBytes),
-      intervalBytes: configuration.indexIntervalBytes, version: version)
+      segment: extent(ofSegmentAt: index), intervalBytes: configuration.indexIntervalBytes, version: version)
   }
 
   /// Replaces a segment's indexes with rebuilt ones. Returns false if the log has changed.

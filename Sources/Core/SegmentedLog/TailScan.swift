@@ -157,7 +157,9 @@ struct TailScan {
     from place: LogPosition, to end: Int, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Bool {
     let checkedFrom = place.position + RecordBatchHeader.checkedFrom
-    guard try hasUnwrittenSector(from: place, to: end, &scanner) else { return false }
+    guard try hasUnwrittenSector(from: place, to: end, &scanner) else {
+      return try lacksLastByte(from: place, to: end, &scanner)
+    }
     guard end - place.position >= RecordBatchHeader.byteCount else { return true }
     let (length, stated) = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) {
       (Int($0.bigEndian(Int32.self, at: 8)), $0.bigEndian(UInt32.self, at: 17))
@@ -178,6 +180,21 @@ struct TailScan {
     return try scanner.withBytes(at: flipped, count: Self.sectorEnd(of: flipped) - flipped) {
       $0.allSatisfy { $0 == 0 }
     }
+  }
+
+  /// True if the batch up to `end` is whole but for its last byte, with which the zeros of a torn write begin.
+  private func lacksLastByte<Storage>(
+    from place: LogPosition, to end: Int, _ scanner: inout SegmentScanner<Storage>
+  ) throws(LogFailure) -> Bool {
+    let areZeros = try scanner.withBytes(at: end - 1, count: Self.sectorEnd(of: end - 1) - end + 1) {
+      $0.count >= Self.tornBytesMin && $0.allSatisfy { $0 == 0 }
+    }
+    guard areZeros, end - place.position >= RecordBatchHeader.byteCount,
+      let found = try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: end)
+    else { return false }
+    let stated = try scanner.withBytes(at: place.position + 17, count: 4) { $0.bigEndian(UInt32.self, at: 0) }
+    func checksum(_ byte: UInt8) -> UInt32 { withUnsafeBytes(of: byte) { CRC32C.checksum(of: $0) } }
+    return (1...255).contains { checksum($0) ^ checksum(0) == found ^ stated }
   }
 
   /// True if zeros like those of a torn write are followed by other bytes in their sector, which no torn write leaves.
