@@ -53,10 +53,10 @@ final class RecordQueue: Sendable {
 
   // MARK: The loop's side
 
-  /// Adds a batch. Returns true if the brokers should pause.
+  /// Adds a batch. Returns true if the brokers should pause, because the queue is full or has ended.
   func append(_ batch: ConsumedBatch) -> Bool {
     let (waiter, isFull): (Waiter?, Bool) = state.withLock { state in
-      guard state.end == nil else { return (nil, false) }
+      guard state.end == nil else { return (nil, true) }
       if let waiter = state.waiter.take() {
         state.inHands = batch
         return (waiter, false)

@@ -67,6 +67,8 @@ public final class GroupConsumer: Sendable {
   }
 
   /// Commits all processed records of the assigned partitions. Never moves a committed offset backwards.
+  ///
+  /// Throws `partitionNotAssigned` if the member loses its partitions before they are committed.
   public func commit() async throws {
     try await wait { session, done in session.commitProcessed(nil, done) }
   }
@@ -90,7 +92,11 @@ public final class GroupConsumer: Sendable {
   /// A reader has one second to finish its current record; after that, the record is delivered again to another member.
   /// Cancelling the task stops the waiting, but the member still leaves. So it does if the last commit fails, whose
   /// error is then thrown.
+  ///
+  /// The listener is told without waiting for its earlier calls, which may be the ones that are closing the member. If
+  /// it closes the member again then, that returns at once.
   public func close() async throws {
+    guard GroupSession.leavingMember != memberID else { return }
     try await wait { session, done in session.leave(done) }
   }
 

@@ -24,6 +24,9 @@ public struct GroupConsumerOptions: Sendable {
 }
 
 /// Callbacks for changes to a member's partitions. They run one after the other, in order; heartbeats continue meanwhile.
+///
+/// Only the last `onRevoked`, when the member is closed, does not wait for earlier calls. It names all partitions that
+/// the member still has, also those that such a call is giving up.
 public struct RebalanceListener: Sendable {
   /// The member starts reading these partitions.
   public var onAssigned: @Sendable ([TopicPartition]) async -> Void

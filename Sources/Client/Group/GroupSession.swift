@@ -24,6 +24,9 @@ final class GroupSession {
 
   typealias Done = @Sendable (Result<Void, NewswireError>) -> Void
 
+  /// The member that waits for the current task, its listener, before it leaves.
+  @TaskLocal static var leavingMember: String?
+
   let cluster: Cluster
   let loop: EventLoop
   let queue: RecordQueue
@@ -342,8 +345,10 @@ final class GroupSession {
     let me = LoopBound(self, on: loop)
     queue.withdraw(Set(partitions)) {
       me.execute { session in
+        // Some may have been lost since, and even been assigned again.
+        let owned = partitions.filter { tokens[$0] != nil && session.progress[$0] === tokens[$0] }
         session.tell { listener in
-          await listener.onRevoked(partitions)
+          if !owned.isEmpty { await listener.onRevoked(owned) }
           me.execute { $0.commitLast(partitions, tokens, then) }
         }
       }
@@ -381,9 +386,10 @@ final class GroupSession {
   /// Tells the application's listener something, after everything that it was told before. A listener may have asked the
   /// member to leave, and be waiting for that.
   private func tell(_ news: @escaping @Sendable (RebalanceListener) async -> Void) {
-    telling = Task { [before = isLeaving ? nil : telling, listener = options.listener] in
+    let (before, leaver, listener) = (isLeaving ? nil : telling, isLeaving ? memberID : nil, options.listener)
+    telling = Task {
       await before?.value
-      await news(listener)
+      await GroupSession.$leavingMember.withValue(leaver) { await news(listener) }
     }
   }
 

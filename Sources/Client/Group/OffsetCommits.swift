@@ -16,16 +16,27 @@ final class OffsetCommits {
     let done: GroupSession.Done
     let deadline: Instant
     var attempts = 0
-    /// True if some of its partitions have since been taken away.
+    /// True if some of its partitions have been taken away before their offsets were committed.
     var hasLost = false
 
-    mutating func lose(_ partitions: [TopicPartition]) {
-      for partition in partitions where offsets.removeValue(forKey: partition) != nil { hasLost = true }
+    /// True if `offset` has to be sent. An automatic commit must not move an explicit one backwards, unless the log
+    /// itself was truncated. An explicit one is always sent: one that has failed may still have been written.
+    func needs(_ offset: GroupSession.Offset, after committed: GroupSession.Offset?) -> Bool {
+      guard !isExplicit, let committed else { return true }
+      return offset.next > committed.next || offset.isOfLaterLeader(than: committed)
+    }
+
+    mutating func lose(_ partitions: [TopicPartition], committed: [TopicPartition: GroupSession.Offset]) {
+      for partition in partitions {
+        if let lost = offsets.removeValue(forKey: partition), needs(lost, after: committed[partition]) {
+          hasLost = true
+        }
+      }
     }
 
     /// The result if there is nothing left to commit.
     var resultWithoutOffsets: Result<Void, NewswireError> {
-      guard isExplicit, hasLost else { return .success(()) }
+      guard hasLost else { return .success(()) }
       return .failure(NewswireError(.partitionNotAssigned, "the group has revoked the partitions in the meantime"))
     }
   }
@@ -71,18 +82,13 @@ final class OffsetCommits {
 
   /// Drops pending commits for partitions that others may now own, even if the partitions return to this member.
   func lose(_ partitions: [TopicPartition]) {
-    current?.lose(partitions)
-    waiting.update { $0.lose(partitions) }
+    current?.lose(partitions, committed: committed)
+    waiting.update { [committed] in $0.lose(partitions, committed: committed) }
   }
 
   private func next() {
     guard var commit = waiting.popFirst() else { return }
-    // Skip offsets that are already committed. An automatic commit must not move an explicit one backwards, unless the
-    // log itself was truncated.
-    commit.offsets = commit.offsets.filter { partition, offset in
-      guard let before = committed[partition] else { return true }
-      return commit.isExplicit ? offset != before : offset.next > before.next || offset.isOfLaterLeader(than: before)
-    }
+    commit.offsets = commit.offsets.filter { commit.needs($1, after: committed[$0]) }
     if commit.offsets.isEmpty { return finish(commit, commit.resultWithoutOffsets) }
     current = commit
     send(commit)

@@ -27,6 +27,8 @@ struct FakeGroup: Sendable {
   var unknownTopics: Set<String> = []
   /// True while commits are delayed.
   var holdsCommits = false
+  /// True while commits are written, but answered with an error.
+  var failsCommits = false
 
   func assignment(of id: String, _ partitions: [TopicPartition]) -> Set<TopicPartition> {
     let ids = members.keys.sorted()
@@ -55,6 +57,7 @@ extension FakeCluster {
         for offset in request.offsets { offsets[TopicPartition(offset.topic, offset.partition)] = offset.offset }
         state.groups[request.group]!.committed.merge(offsets) { $1 }
         state.groups[request.group]!.commits.append((request.memberID, offsets))
+        if state.groups[request.group]!.failsCommits { throw refusal(.permissionDenied) }
       }
       return .init(offsets: request.offsets.map { .init(topic: $0.topic, partition: $0.partition) })
     }

@@ -257,6 +257,77 @@ struct GroupConsumerTests {
     await cluster.stop()
   }
 
+  @Test("an offset is committed again after another commit that has failed, but may have been written")
+  func rollBack() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    try await fill(client, 0..<1, partitions: 1)
+    var options = GroupConsumerOptions()
+    options.autoCommitInterval = nil
+    let member = client.groupConsumer(group: "g", topics: ["t"], options)
+    for try await _ in member.records { break }
+    let place = TopicPartition("t", 0)
+    try await member.commit([place: 10])
+    cluster.state.withLock { $0.groups["g"]!.failsCommits = true }
+    await #expect(throws: NewswireError.self) { try await member.commit([place: 50]) }
+    cluster.state.withLock { $0.groups["g"]!.failsCommits = false }
+    try await member.commit([place: 10])
+    #expect(cluster.state.withLock { $0.groups["g"]!.committed } == [place: 10])
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a commit of what was processed fails if the member is thrown out while it waits")
+  func lostWhileCommitting() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    try await fill(client, 0..<5, partitions: 1)
+    let lost = Mutex(false)
+    var options = GroupConsumerOptions()
+    options.autoCommitInterval = nil
+    options.listener.onLost = { _ in lost.withLock { $0 = true } }
+    let member = client.groupConsumer(group: "g", topics: ["t"], options)
+    for try await record in member.records where record.offset == 4 { break }
+    cluster.state.withLock { $0.groups["g"]!.holdsCommits = true }
+    let commits = (0..<2).map { _ in Task { try await member.commit() } }
+    try await Task.sleep(for: .milliseconds(500))
+    cluster.expel(member.memberID, from: "g")
+    try await wait { lost.withLock { $0 } }
+    cluster.state.withLock { $0.groups["g"]!.holdsCommits = false }
+    for commit in commits { await #expect(throws: NewswireError.self) { try await commit.value } }
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a listener can close its member when partitions are revoked")
+  func closedByListener() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 2)
+    let client = try cluster.client()
+    try await fill(client, 0..<2, partitions: 2)
+    let own = Mutex<GroupConsumer?>(nil)
+    let revoked = Mutex<[Int32]>([])
+    var options = GroupConsumerOptions()
+    options.listener.onRevoked = { partitions in
+      revoked.withLock { $0 += partitions.map(\.partition) }
+      try? await own.withLock { $0 }?.close()
+    }
+    let ledger = Ledger()
+    let first = client.groupConsumer(group: "g", topics: ["t"], options)
+    own.withLock { $0 = first }
+    let reading = read(first, as: 1, into: ledger)
+    try await wait { ledger.count == 2 }
+    let other = read(client.groupConsumer(group: "g", topics: ["t"]), as: 2, into: ledger)
+    try await wait { cluster.state.withLock { $0.groups["g"]!.members[first.memberID] == nil } }
+    try await reading.value
+    #expect(revoked.withLock { Set($0) } == [0, 1])
+    await client.close()
+    _ = await other.result
+    await cluster.stop()
+  }
+
   @Test("a loop that was left is gone on with at the record that it was left at")
   func leftLoop() async throws {
     let cluster = try await FakeCluster()

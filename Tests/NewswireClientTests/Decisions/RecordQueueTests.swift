@@ -39,7 +39,7 @@ struct RecordQueueTests {
     #expect(queue.append(batch(a, 0..<2)) == false)
     #expect(queue.append(batch(b, 5..<9)) == false)
     queue.finish()
-    #expect(queue.append(batch(b, 9..<10)) == false)
+    #expect(queue.append(batch(b, 9..<10)), "nobody would read more")
     #expect(try await queue.next()?.nextOffset == 2)
     #expect(try await queue.next()?.nextOffset == 9)
     #expect(try await queue.next() == nil)

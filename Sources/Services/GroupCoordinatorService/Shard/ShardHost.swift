@@ -241,6 +241,8 @@ final class ShardHost {
     generation += 1
     // Pending writes depend on a write that may have failed.
     pending = []
+    // Or `confirm` would fail with it again and again, and put off the loading each time.
+    writer = nil
     metrics.reloads.add()
     logger.once(
       key: "shard \(log.shard) \(refusal.reason)", .warning, "shard loaded anew",
