@@ -32,6 +32,8 @@ public struct NewswireError: Error, Hashable, Sendable {
   /// Details that a program may need to react, such as `log_start_offset` and `log_end_offset` with
   /// `OFFSET_OUT_OF_RANGE`.
   public let metadata: [String: String]
+  /// True if the call has certainly not reached a node.
+  var isUnprocessed = false
 
   /// Creates an error with the given reason.
   public init(_ reason: Reason, _ message: String, isRetriable: Bool = false, metadata: [String: String] = [:]) {

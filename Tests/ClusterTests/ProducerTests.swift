@@ -98,7 +98,11 @@ extension ClusterTests {
         try await producer.send(record)
         try await cluster.signal(SIGSTOP, "broker-1")
         var written = 1
-        while try producer.tryEnqueue(record) { written += 1 }
+        // The first record's memory is freed a moment after its acknowledgement.
+        for _ in 0..<2 {
+          try await Task.sleep(for: .milliseconds(200))
+          while try producer.tryEnqueue(record) { written += 1 }
+        }
         #expect(written > 50 && written < 110)
         let waiting = Task { try await producer.enqueue(record) }
         let cancelled = Task { try await producer.enqueue(record) }

@@ -23,6 +23,7 @@ extension NewswireError {
       }
     self.init(
       reason, status.message.isEmpty ? "the call failed (\(status.code))" : status.message, isRetriable: isRetriable)
+    isUnprocessed = status.isUnprocessed
   }
 
   /// Converts the error of one item of a call.

@@ -232,7 +232,7 @@ struct ProduceScheduler {
       gaveUp(slot, number)
       return .fail
     case .retry(let delay, let refreshesMetadata):
-      if error.leavesOutcomeOpen { windows[slot].lostAnswer(number) }
+      if error.leavesOutcomeOpen, !error.isUnprocessed { windows[slot].lostAnswer(number) }
       if isNumbered, asksForNewNumbers(error, slot, number) {
         release(windows[slot].move(number, to: .misplaced))
         windows[slot].broke()

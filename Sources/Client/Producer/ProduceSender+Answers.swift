@@ -194,24 +194,34 @@ extension ProduceSender {
     guard !error.leavesOutcomeOpen, error.reason != .closed, error.reason != .unknownTopic,
       scheduler.requests(of: slot).contains(where: { $0.number == number && $0.mayBeWritten })
     else { return error }
-    return NewswireError(
+    return unknownOutcome(slot, error)
+  }
+
+  /// The error for records whose answer was lost, and whose retry has failed with `cause`.
+  func unknownOutcome(_ slot: Slot, _ cause: NewswireError) -> NewswireError {
+    NewswireError(
       .outcomeUnknown,
       "records for partition \(partition(of: slot)) may have been written or not: an answer was lost, and then: "
-        + error.message)
+        + cause.message, metadata: cause.metadata)
   }
 
   /// Gives up the records for a new request, whose time has run out while they waited for others.
   func expire(_ run: ProduceRun, _ turn: ProduceScheduler.Turn) {
     let request = Request(run: run, partition: partition(of: turn.slot), bytes: .empty)
-    request.result = .failure(
-      NewswireError(
-        .deadlineExceeded,
-        "records for partition \(request.partition) were not sent within \(options.deliveryTimeout), because earlier "
-          + "ones took too long", isRetriable: true))
+    let error = NewswireError(
+      .deadlineExceeded,
+      "records for partition \(request.partition) were not sent within \(options.deliveryTimeout): they have "
+        + "waited that long for earlier ones, or for `linger`", isRetriable: true)
+    request.result = .failure(error)
     requests[turn.number] = request
     // They have no sequence numbers, so none are missing.
     scheduler.settled(turn.slot, turn.number)
-    tellInOrder(turn.slot)
+    stopAfter(error)
+    // Not at once: a listener that is being told of earlier records may have caused this.
+    loop.schedule(after: .zero) { [self] in
+      tellInOrder(turn.slot)
+      pump()
+    }
   }
 
   /// Gives up all records that have not been taken yet, unless earlier requests are still unfinished.

@@ -149,12 +149,8 @@ extension ProduceSender {
   /// Gives up requests that an earlier attempt may have written. The leader can no longer tell, so sending them under
   /// new sequence numbers might duplicate them.
   private func giveUpUncertain(_ slot: Slot, _ cause: NewswireError) {
-    let error = NewswireError(
-      .outcomeUnknown,
-      "records for partition \(partition(of: slot)) may have been written or not: an answer was lost, and the leader "
-        + "no longer remembers this producer (\(cause.message))")
     for request in scheduler.requests(of: slot) where request.stage == .misplaced && request.mayBeWritten {
-      giveUp(slot, request.number, error)
+      giveUp(slot, request.number, unknownOutcome(slot, cause))
     }
   }
 

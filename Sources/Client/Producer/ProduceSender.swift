@@ -237,10 +237,10 @@ final class ProduceSender {
     scheduleLinger(collected.next)
     let canSend = failure == nil && isIdentified()
     if canSend {
-      while let turn = scheduler.next(leaderOf: { leader(of: $0) }) { send(turn) }
+      while failure == nil, let turn = scheduler.next(leaderOf: { leader(of: $0) }) { send(turn) }
     }
     if scheduler.hasLeaderless { for slot in scheduler.leaderless { link.refresh(partition(of: slot).topic) } }
-    if canSend || failure != nil, requests.isEmpty, !scheduler.hasLeaderless, !isDoubting {
+    if canSend || failure != nil, requests.isEmpty, !scheduler.hasLeaderless, !hasRecordsInDoubt {
       finishIdleActions()
     } else if sweepTimer == nil {
       sweepTimer = loop.schedule(after: Self.sweepInterval) { [weak self] in
@@ -251,7 +251,7 @@ final class ProduceSender {
   }
 
   /// True if records wait until it is known whether earlier ones have been lost.
-  private var isDoubting: Bool { doubts.keys.contains(where: shared.isReady) }
+  private var hasRecordsInDoubt: Bool { doubts.keys.contains(where: shared.isReady) }
 
   /// True if there is a producer ID or none is needed.
   private func isIdentified() -> Bool {
@@ -293,7 +293,7 @@ final class ProduceSender {
     let slot = turn.slot
     if turn.isNew {
       guard let run = shared.take(slot) else { return scheduler.dropped(slot, turn.number) }
-      guard loop.now < run.openedAt + options.deliveryTimeout else { return expire(run, turn) }
+      guard loop.now - run.openedAt < options.deliveryTimeout else { return expire(run, turn) }
       let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp(slot, run.recordsCount))
       requests[turn.number] = Request(run: run, partition: partition(of: slot), bytes: bytes)
       scheduler.took(slot, turn.number, bytes: bytes.count)

@@ -171,6 +171,8 @@ public final class Producer: Sendable {
     case .full: try await shared.gate.wait(after: generation)
     case .unknownTopic:
       if shared.isClosed { throw NewswireError.closed("the producer") }
+      // This caller gets the outcome, so `tryEnqueue` need not report it later.
+      defer { shared.endLookUp(of: topic, error: nil) }
       let known = try await cluster.resolve(topic)
       try await cluster.run(sender) { $0.learned(known) }
     case .partitionOutOfRange, .tooLarge: throw refusal(outcome, topic)

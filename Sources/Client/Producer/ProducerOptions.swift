@@ -68,7 +68,7 @@ public struct ProducerOptions: Sendable {
   /// as long as their total size stays within `2 * requestsInFlight * requestBytes`. With 1, there is never more than one.
   public var requestsInFlight = 5
   /// How long a record may take from `send` to its acknowledgement, including retries. If a broker hangs, up to two
-  /// more seconds can pass before the record is given up.
+  /// more seconds can pass before the record is given up. It includes `linger`, and so must be longer.
   public var deliveryTimeout: Duration = .seconds(120)
   /// How long the replicas may take to acknowledge one request.
   public var requestTimeout: Duration = .seconds(30)

@@ -117,10 +117,12 @@ final class ProducerShared: Sendable {
   }
 
   private func complete(_ flushers: [ProducerIntake.Flusher]) {
+    var isTold = false
     for flusher in flushers {
-      let isTold = flusher.answer.give(flusher.failure.map { .failure($0) } ?? .success(()))
-      // The task has been cancelled, so the next flush reports the failure.
-      if !isTold, let failure = flusher.failure { fail(failure) }
+      let isWaiting = flusher.answer.give(flusher.failure.map { .failure($0) } ?? .success(()))
+      if isWaiting, flusher.failure != nil { isTold = true }
     }
+    // The waiting tasks were cancelled, so the next flush reports the failure.
+    if !isTold, let failure = flushers.lazy.compactMap(\.failure).first { fail(failure) }
   }
 }
