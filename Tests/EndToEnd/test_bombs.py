@@ -1,5 +1,7 @@
 """Decompression bombs must not cost the broker time or memory that other clients need."""
 
+import os
+import signal
 import struct
 import threading
 import time
@@ -10,6 +12,7 @@ import grpc
 import pytest
 
 from Harness import kafka
+from Harness.cluster import Cluster, suspend
 from Harness.stubs import broker, types
 
 MIB = 1 << 20
@@ -236,3 +239,16 @@ def test_the_command_line_prints_an_answer_that_holds_much_piece_by_piece(cluste
     peak = peak_bytes(command.pid)
     command.communicate(timeout=30)
     assert peak < 300 * MIB
+
+
+def test_what_is_decompressed_for_good_does_not_pile_up_while_it_waits(tmp_path, name):
+    with Cluster(tmp_path / "data", "--brokers", "2", environment={"NEWSWIRE_LOOPS": "1"}) as cluster:
+        cluster.create_topic(name, on=[2], **{"compression.type": "uncompressed"})
+        request = broker.ProduceRequest(topic=name, partition=0, batches=bomb("zstd", 1, 1_000_000) * 16)
+        suspend(cluster.pid("broker-2"))
+        try:
+            calls = [cluster.broker().Produce.future(request, timeout=5) for _ in range(100)]
+            assert grpc.StatusCode.RESOURCE_EXHAUSTED in {call.exception().code() for call in calls}
+        finally:
+            os.kill(cluster.pid("broker-2"), signal.SIGCONT)
+        assert peak_bytes(cluster.pid("broker-1")) < 800 * MIB

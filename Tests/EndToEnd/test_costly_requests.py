@@ -6,8 +6,9 @@ import time
 
 import grpc
 import pytest
-from test_bombs import MIB, bomb, peak_bytes
+from test_bombs import MIB, bomb, peak_bytes, produce, zstd
 
+from Harness import kafka
 from Harness.cluster import Cluster
 from Harness.stubs import broker, coordinator, groups, metadata, types
 
@@ -79,6 +80,44 @@ def test_a_topic_that_is_named_many_times_is_not_described_many_times(cluster, r
         first = next(watch)
         watch.cancel()
     assert first.complete and [topic.topic for topic in first.topics] == ["wide"]
+
+
+def test_records_with_millions_of_empty_headers_are_decoded_a_few_at_a_time(cluster, topic):
+    count, headers = 3000, 10_000
+
+    def record(delta):
+        head = b"\0" + b"".join(map(kafka.varint, (0, delta, -1, -1, headers)))
+        # A header without a name or a value is two zeros.
+        return kafka.varint(len(head) + 2 * headers) + head, 2 * headers
+
+    packed = zstd([part for delta in range(count) for part in record(delta)])
+    produce(cluster, topic, kafka.encode([kafka.Record(b"")] * count, codec=4, compress=lambda _: packed))
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic, beginning=True)])
+    with others_are_served(cluster):
+        answers = cluster.broker().Consume(request, timeout=60)
+        records = (record for answer in answers for record in answer.records)
+        assert [(record.offset, len(record.headers)) for _, record in zip(range(100), records)] == [
+            (offset, headers) for offset in range(100)]
+        answers.cancel()
+
+
+def test_a_large_batch_is_read_one_record_at_a_time(cluster, topic):
+    produce(cluster, topic, bomb("gzip", 300_000, 0))
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic, beginning=True)], max_bytes=1)
+    with others_are_served(cluster):
+        answers = cluster.broker().Consume(request, timeout=60)
+        offsets = (record.offset for answer in answers for record in answer.records)
+        assert [offset for _, offset in zip(range(10_000), offsets)] == list(range(10_000))
+        answers.cancel()
+
+
+def test_requests_that_are_given_up_are_not_decompressed(cluster, topic):
+    request = broker.ProduceRequest(topic=topic, partition=0, batches=bomb("zstd", 20, 3 * MIB), unordered=True)
+    request.timeout.FromMilliseconds(1)
+    assert len(list(cluster.broker().ProduceStream(iter([request] * 2000), timeout=60))) == 2000
+    began = time.monotonic()
+    produce(cluster, topic, bomb("zstd", 1, 3 * MIB))
+    assert time.monotonic() - began < 5
 
 
 def test_a_long_rack_is_refused(cluster, refused):

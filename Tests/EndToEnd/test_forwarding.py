@@ -201,14 +201,16 @@ def test_cancelling_streams_that_were_read_is_no_abuse(cluster, name):
     bystander.cancel()
 
 
-def test_a_leader_that_hangs_does_not_keep_a_fetch_from_the_others(cluster, name):
+@pytest.mark.parametrize("wait", [0, 50])
+def test_a_leader_that_hangs_does_not_keep_a_fetch_from_the_others(cluster, name, wait):
     topics = {f"{name}-{leader}": leader for leader in (3, 2, 1)}
     for topic, leader in topics.items():
         cluster.create_topic(topic, on=[leader])
         write(cluster, topic, 0, b"there")
     suspend(cluster.pid("broker-3"))
     try:
-        answer = cluster.broker().Fetch(broker.FetchRequest(partitions=[dict(topic=topic) for topic in topics]), timeout=30)
+        request = broker.FetchRequest(partitions=[dict(topic=topic) for topic in topics], max_wait=dict(seconds=wait))
+        answer = cluster.broker().Fetch(request, timeout=20)
     finally:
         os.kill(cluster.pid("broker-3"), signal.SIGCONT)
     assert [part.error.reason or len(part.records) for part in answer.partitions] == ["LEADER_NOT_AVAILABLE", 1, 1]

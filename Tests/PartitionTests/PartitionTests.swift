@@ -124,8 +124,8 @@ struct PartitionTests {
     _ = bench.lead(5)
     _ = try bench.produce(1, [1])
     _ = try bench.produce(2, [1])
-    #expect(bench.handle(.produceTimedOut(RequestID(1))).refusals == [.outcomeUnknown])
-    #expect(bench.handle(.produceTimedOut(RequestID(1))) == [])
+    #expect(bench.handle(.produceTimedOut([RequestID(1)])).refusals == [.outcomeUnknown])
+    #expect(bench.handle(.produceTimedOut([RequestID(1)])) == [])
     let effects = bench.handle(
       .roleAssigned(
         assignment(leader: nil, epoch: 6, partitionEpoch: 9, isr: [1], replicas: 1), as: BrokerEpoch(100)))

@@ -325,7 +325,7 @@ struct FollowerTests {
     #expect(try bench.receive([(0, 1, 4)], epoch: 4) == [])
   }
 
-  @Test("what came twice is not taken twice, and a gap is noticed even if nothing is behind it")
+  @Test("old news is ignored, and a gap is noticed even if nothing is behind it")
   func twice() throws {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10)

@@ -107,7 +107,8 @@ struct FetchPlan {
   ) -> Bool {
     guard entries[partition]?.reading == .read(id) else { return false }
     entries[partition]!.position = .offset(nextOffset)
-    entries[partition]!.leaderEpoch = leaderEpoch
+    // A new leader that vouches for nothing yet leaves the position in the epoch that it had.
+    if let leaderEpoch { entries[partition]!.leaderEpoch = leaderEpoch }
     entries[partition]!.failures = 0
     entries[partition]!.unknownSince = nil
     if isEnd {
@@ -281,6 +282,7 @@ struct FetchPlan {
       // nothing.
       let isLate = entries[partition]!.position.isBefore(error.metadata["log_start_offset"].flatMap { Int64($0) })
       entries[partition]!.position = resetPolicy == .earliest || isLate ? .beginning : .end
+      entries[partition]!.leaderEpoch = nil
       entries[partition]!.reading = .waits(until: now + delay)
     } else if error.reason == .dataCorrupt, entries[partition]!.failures > Self.corruptMax {
       entries[partition]!.reading = .ended

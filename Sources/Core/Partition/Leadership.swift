@@ -116,11 +116,11 @@ public struct Leadership: Sendable {
     deletions = earlier.deletions
   }
 
-  /// Removes a waiting request. Returns false if it was not waiting.
-  mutating func forget(_ request: RequestID) -> Bool {
-    guard let index = waiting.firstIndex(where: { $0.request == request }) else { return false }
-    waiting.remove(at: index)
-    return true
+  /// Removes waiting requests. Returns those that were waiting, in the given order.
+  mutating func forget(_ requests: [RequestID]) -> [RequestID] {
+    let (given, known) = (Set(requests), Set(self.requests))
+    waiting.removeAll { given.contains($0.request) }
+    return requests.filter(known.contains)
   }
 
   /// The log now ends at `end`: records from an earlier leader beyond it were never written here.

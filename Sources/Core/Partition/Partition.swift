@@ -84,7 +84,7 @@ public struct Partition: Sendable {
     case .writersFenced(let least): writerEpochMin = max(writerEpochMin ?? least, least)
     case .configurationChanged(let configuration): configure(configuration, into: &effects)
     case .produceReceived(let request): produce(request, at: moment, into: &effects)
-    case .produceTimedOut(let request): giveUp([request], unknownOutcome("the request timed out"), &effects)
+    case .produceTimedOut(let requests): giveUp(requests, unknownOutcome("the request timed out"), &effects)
     case .logAdvanced(let ends): logAdvanced(ends, into: &effects)
     case .appendsGivenUp(let refusal, let ends): appendsGivenUp(refusal, ends, moment, into: &effects)
     case .deletionReceived(let request, let offset): delete(request, before: offset, moment, into: &effects)
@@ -326,9 +326,7 @@ public struct Partition: Sendable {
 
   private mutating func giveUp(_ requests: [RequestID], _ refusal: Refusal, _ effects: inout [PartitionEffect]) {
     guard case .leader(var leadership) = role else { return }
-    for request in requests where leadership.forget(request) {
-      effects.append(.refuse(request, refusal))
-    }
+    for request in leadership.forget(requests) { effects.append(.refuse(request, refusal)) }
     role = .leader(leadership)
   }
 }

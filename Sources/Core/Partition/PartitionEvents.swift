@@ -86,8 +86,8 @@ public enum PartitionEvent: Hashable, Sendable {
   case configurationChanged(TopicConfiguration)
   /// A producer sent batches.
   case produceReceived(ProduceBatches)
-  /// The time for answering a request has run out.
-  case produceTimedOut(RequestID)
+  /// The time for answering these requests has run out.
+  case produceTimedOut([RequestID])
   /// The log has written or synced more, or its start has moved.
   case logAdvanced(LogEnds)
   /// A caller wants the records before an offset deleted; nil means everything acknowledged.

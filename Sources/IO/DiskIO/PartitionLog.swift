@@ -159,8 +159,8 @@ public final class PartitionLog {
   /// The batch must have been validated. It is neither copied nor changed, except that its 61-byte header is stamped in
   /// a copy. `logAppendTime`, if given, becomes the timestamp of all its records. `completion` runs when the batch is
   /// written, or synced unless `sync` is `never`, or when it has been given up, which frees its offsets again. A
-  /// batch that `isCopy` of a leader's counts only with its size, and has room of its own: producers must not hold up
-  /// replication.
+  /// batch that `isCopy` of a leader's counts only with its size, and is refused only at twice the limit:
+  /// producers must not hold up replication.
   @discardableResult
   public func append(
     _ batch: ByteSlice, leaderEpoch: LeaderEpoch, sync: SyncDemand, now: Timestamp,

@@ -109,7 +109,7 @@ final class BrokerReplica {
         ProduceBatches(
           request: id, batches: Handful(headers), acks: acks, leaderEpoch: writer?.leaderEpoch,
           writerEpoch: writer?.number)))
-    world.after(.seconds(5), broker) { [weak self] in self?.handle(.produceTimedOut(id)) }
+    world.after(.seconds(5), broker) { [weak self] in self?.handle(.produceTimedOut([id])) }
   }
 
   /// Deletes the records before `offset`, or all acknowledged ones if it is nil.

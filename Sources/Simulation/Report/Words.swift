@@ -15,7 +15,7 @@ func describe(_ event: PartitionEvent) -> String {
   case .writersFenced(let least): return "writers below \(least) are fenced"
   case .configurationChanged: return "configured anew"
   case .produceReceived(let request): return "produce \(request.request): \(request.batches.map(describe))"
-  case .produceTimedOut(let request): return "produce \(request) has waited long enough"
+  case .produceTimedOut(let requests): return "produce \(requests) has waited long enough"
   case .logAdvanced(let ends): return "the log advanced: \(describe(ends))"
   case .appendsGivenUp(let refusal, let ends): return "appends given up: \(describe(ends)), \(refusal.message)"
   case .logCut(let ends): return "the log was cut: \(describe(ends))"

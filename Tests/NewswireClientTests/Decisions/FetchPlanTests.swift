@@ -31,6 +31,8 @@ struct FetchPlanTests {
     plan.assign([start(a)])
     _ = plan.plan(now: .ms(0)) { _ in 1 }
     _ = plan.received(a, on: 1, nextOffset: 10, leaderEpoch: 3, isEnd: false)
+    // From a leader whose high watermark is still behind.
+    _ = plan.received(a, on: 1, nextOffset: 10, leaderEpoch: nil, isEnd: false)
     let moved = plan.plan(now: .ms(0)) { _ in 2 }
     #expect(moved.last == .open(2, leader: 2, [.init(partition: a, position: .offset(10), leaderEpoch: 3)]))
     let fenced = NewswireError(.fencedLeaderEpoch, "epoch 3 ended earlier", metadata: ["end_offset": "5"])

@@ -195,7 +195,7 @@ final class ConsumeCursor {
       lostSince = nil
       start = .offset(Offset(answer.nextOffset))
       hasAnswered = true
-      leaderEpoch = answer.epochToResumeWith.map { LeaderEpoch($0) }
+      leaderEpoch = answer.epochToResumeWith.map { LeaderEpoch($0) } ?? leaderEpoch
       owner?.took(.answer(ended(answer)), self)
     case .waiting:
       isWaiting = source != nil

@@ -43,6 +43,8 @@ final class FetchOperation: CursorOwner {
   private var bytesMin = 0
   private var isWaitOver = false
   private var hasFailures = false
+  /// True once the answer waits only for silent partitions, and their time is running.
+  private var isSilenceTimed = false
   private var timers: [LoopTimer] = []
   private var ending: Int?
   private var keptAlive: FetchOperation?
@@ -90,7 +92,6 @@ final class FetchOperation: CursorOwner {
     cursors = request.partitions.indices.map { cursor(at: $0, isStructured) }
     isWaitOver = wait == .zero
     if !isWaitOver { after(wait) { $0.endWait() } }
-    after(wait + Self.silenceMax) { $0.endSilence() }
     ending = lane.whenStopping { [weak self] in
       self?.turns.giveUpOrder()
       self?.endWait()
@@ -273,9 +274,12 @@ final class FetchOperation: CursorOwner {
   }
 
   private func answerIfEnough() {
-    guard keptAlive != nil, reading == nil, turns.silent.isEmpty || bytes >= bytesMax,
-      !wantsMore || hasFailures
-    else { return }
+    guard keptAlive != nil, !wantsMore || hasFailures else { return }
+    guard reading == nil, turns.silent.isEmpty || bytes >= bytesMax else {
+      if !isSilenceTimed { after(Self.silenceMax) { $0.endSilence() } }
+      isSilenceTimed = true
+      return
+    }
     let call = call
     call.trailers = calls.trailers
     let filled = payloads.joined().filter { $0.count > 0 }

@@ -65,7 +65,8 @@ final class PartitionReader {
   private var hint: BatchPlace?
   /// Decoded records that have not been requested yet, the next ones last.
   private var prepared: [StructuredRecords] = []
-  /// The leader epoch in which the last read began.
+  private var preparedBytes = 0
+  /// The leader epoch in which the last read began, or this reader.
   private var readIn: LeaderEpoch?
   private var hasAnswered = false
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.
@@ -88,6 +89,7 @@ final class PartitionReader {
     self.wishes = wishes
     self.wake = wake
     topicID = partition.place.topic.bytes
+    readIn = partition.state.visible?.epoch
   }
 
   /// Finds the start position. `previousEnd` is the end that an earlier reader of the same call had.
@@ -127,10 +129,17 @@ final class PartitionReader {
   /// Reads the next step. Call it only after the previous one has been answered.
   func next(bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
     guard !isCancelled else { return }
-    if isReadOutdated { dropPrepared() }
+    if isReadOutdated {
+      dropPrepared()
+      // While the caller has paused, an unclean election may have replaced what it had read.
+      if let refusal = partition.state.divergence(of: readIn, before: position, in: partition.log.epochs) {
+        return completion(.failed(refusal))
+      }
+    }
     if let part = prepared.popLast() {
       position = part.nextOffset
-      partition.readAhead.note(self, prepared, at: partition.loop.now)
+      preparedBytes -= part.heldBytes
+      partition.readAhead.note(self, holds: preparedBytes, at: partition.loop.now)
       var answer = news()
       answer.records = part.records
       return completion(.answer(answer))
@@ -157,13 +166,13 @@ final class PartitionReader {
   }
 
   /// Drops the decoded records. They are read again once they are requested.
-  func dropPrepared() { prepared = [] }
+  func dropPrepared() { (prepared, preparedBytes) = ([], 0) }
 
   /// Stops reading.
   func cancel() {
     isCancelled = true
-    prepared = []
-    partition.readAhead.note(self, prepared, at: partition.loop.now)
+    dropPrepared()
+    partition.readAhead.note(self, holds: 0, at: partition.loop.now)
     waiter.take()?.cancel()
   }
 
@@ -235,6 +244,7 @@ final class PartitionReader {
       // Skips batches without any record for this caller.
       if read.parts.isEmpty { position = read.nextOffset }
       prepared = read.parts.reversed()
+      preparedBytes = prepared.reduce(0) { $0 + $1.heldBytes }
       self.next(bytesMax: bytesMax, completion)
     }
   }

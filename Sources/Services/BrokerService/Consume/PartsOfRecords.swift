@@ -10,8 +10,14 @@ struct PartsOfRecords {
   /// An upper bound for a record's overhead on the wire: offset, timestamp, tags and lengths.
   fileprivate static let recordOverhead = 40
   fileprivate static let headerOverhead = 12
+  /// Decoding stops at this much memory. Small records and headers take many times their size in a batch.
+  private static let heldBytesMax = 16 << 20
 
   let from: Offset
+  /// The offset of the first record that was left out for lack of memory.
+  private(set) var stoppedAt: Offset?
+  /// The memory that all parts take, and the part that is open.
+  private var heldBytes = (all: 0, open: 0)
   private let bytesMax: Int
   private var parts: [StructuredRecords] = []
   private var records: [NewswireV1.Record] = []
@@ -28,8 +34,12 @@ struct PartsOfRecords {
     let header = batch.header
     try batch.forEachRecord(decompressor: decompressor) { record, block in
       let offset = record.offset(in: header)
-      guard offset >= from else { return }
-      add(record, at: offset, time: record.timestamp(in: header), in: block)
+      guard offset >= from, stoppedAt == nil else { return }
+      if heldBytes.all < Self.heldBytesMax {
+        add(record, at: offset, time: record.timestamp(in: header), in: block)
+      } else {
+        stoppedAt = offset
+      }
     }
   }
 
@@ -45,6 +55,8 @@ struct PartsOfRecords {
       + headers.count * Self.headerOverhead
     if !records.isEmpty, self.bytes + size > bytesMax { close(at: offset) }
     self.bytes += size
+    let held = size + MemoryLayout<NewswireV1.Record>.size + headers.count * MemoryLayout<NewswireV1.Header>.size
+    heldBytes = (heldBytes.all + held, heldBytes.open + held)
     records.append(
       NewswireV1.Record(
         offset: offset.rawValue, timestampMs: time.rawValue, key: bytes(record.key), value: bytes(record.value),
@@ -52,10 +64,9 @@ struct PartsOfRecords {
   }
 
   private mutating func close(at offset: Offset) {
-    let held = bytes + records.count * MemoryLayout<NewswireV1.Record>.size
-    parts.append(StructuredRecords(records: records, nextOffset: offset, heldBytes: held))
+    parts.append(StructuredRecords(records: records, nextOffset: offset, heldBytes: heldBytes.open))
     records = []
-    bytes = 0
+    (bytes, heldBytes.open) = (0, 0)
   }
 
   /// Returns the parts. The last one ends at `end`.
@@ -77,7 +88,7 @@ struct StructuredRecords: Sendable {
 /// The decoded records of one read.
 struct PartsRead: Sendable {
   let parts: [StructuredRecords]
-  /// Where to continue: the end of the read, or of the last batch that could be decompressed.
+  /// Where to continue: the end of the read, or of what could be decompressed and held.
   let nextOffset: Offset
 
   /// Decodes the records from `offset` on, in parts of about `bytesMax` bytes, as far as `allowance` permits. Returns
@@ -113,6 +124,7 @@ struct PartsRead: Sendable {
         guard allowance.isUsedUp else { throw error }
         return expected > empty.from ? PartsRead(parts: parts.finish(at: expected), nextOffset: expected) : nil
       }
+      if let stop = parts.stoppedAt { return PartsRead(parts: parts.finish(at: stop), nextOffset: stop) }
       expected = batch.header.nextOffset
     }
     guard expected == read.nextOffset else { throw .invalidField("lastOffset", expected.rawValue - 1) }

@@ -20,11 +20,10 @@ final class ReadAhead {
   private var holders: [ObjectIdentifier: Holder] = [:]
   private var bytes = 0
 
-  /// Notes what `reader` holds after a request, and makes others drop theirs if that is too much together.
-  func note(_ reader: PartitionReader, _ prepared: [StructuredRecords], at now: Instant) {
+  /// Notes how many bytes `reader` holds after a request, and makes others drop theirs if that is too much together.
+  func note(_ reader: PartitionReader, holds held: Int, at now: Instant) {
     forget(reader)
-    guard !prepared.isEmpty else { return }
-    let held = prepared.reduce(0) { $0 + $1.heldBytes }
+    guard held > 0 else { return }
     while bytes + held > Self.bytesUsual, let oldest = holders.values.min(by: { $0.askedAt < $1.askedAt }),
       bytes + held > Self.bytesMax || now - oldest.askedAt > Self.patience
     {

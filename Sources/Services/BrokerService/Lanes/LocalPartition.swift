@@ -305,6 +305,9 @@ final class LocalPartition {
     suspendWhileHanging()
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
+    // Their callers have been answered. Retries would pile up here while too few replicas are in sync.
+    let late = appends.ids { $0.until + ProduceOperation.timeoutMax < loop.now }
+    if !late.isEmpty { decide(.produceTimedOut(late), at: now) }
     decide(.timeElapsed, at: now)
     performEffects(at: now)
     noteBehindCheckpoint(log.bytesSinceCheckpoint)

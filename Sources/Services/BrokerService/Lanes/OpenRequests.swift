@@ -53,6 +53,10 @@ struct OpenRequests<Value> {
     places.contains { $0.value.map(isWanted) ?? false }
   }
 
+  func ids(where isWanted: (Value) -> Bool) -> [RequestID] {
+    places.compactMap { $0.value.map(isWanted) == true ? $0.id : nil }
+  }
+
   /// Frees memory kept for future requests.
   mutating func rest() {
     guard isEmpty else { return }

@@ -22,6 +22,8 @@ struct ProduceForwarding: Sendable {
   var writes: [PartitionWrite]
   let acks: Acks
   let leaderEpoch: Int32?
+  /// Needed if this broker turns out to lead after all.
+  let writerEpoch: Int64?
   let deadline: Instant
   /// Whether an earlier attempt, here or by the caller, may have left the records in a log.
   var doubt: Doubt
@@ -119,7 +121,7 @@ struct ProduceForwarding: Sendable {
   private func appendHere() async throws -> (NewswireV1.ProducedPartition, String) {
     let batches = BatchesToAppend(
       batches: Handful(writes.flatMap(\.batches)), headers: Handful(writes.flatMap(\.headers)), acks: acks,
-      leaderEpoch: leaderEpoch.map { LeaderEpoch($0) })
+      leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
     let outcome: ProduceAcknowledgement = try await calls.lanes.on(place) { partition, completion in
       partition.append(batches, at: wallClock(), for: WaitingTask(completion))
     }

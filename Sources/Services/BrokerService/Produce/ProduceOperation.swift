@@ -40,7 +40,7 @@ final class ProduceOperation {
 
     fileprivate var place: TopicPartition { topic.place(write.partition) }
     var producer: ProducerStamp? { write.producer }
-    var sizeInBytes: Int { write.batches.reduce(0) { $0 + $1.count } }
+    var sizeInBytes: Int { write.sizeInBytes }
 
     func goes(with other: Part) -> Bool {
       write.isAnonymous && other.write.isAnonymous && operation.acks == other.operation.acks
@@ -66,6 +66,8 @@ final class ProduceOperation {
   private var topic: CalledTopic?
   private var parts: [NewswireV1.ProducedPartition] = []
   private var writes: [PartitionWrite] = []
+  /// What recompressing has added to the request's size, as counted by the lane.
+  private var grownBytes = 0
   private var unanswered = 0
   /// The parts that have been answered. Only kept if there are several.
   private var answeredParts: Set<Int> = []
@@ -145,7 +147,14 @@ final class ProduceOperation {
         guard allowance?.isUsedUp == true else { throw error }
       }
     }
-    besideLoop(loop) {
+    planBesideLoop(request, topic, at: now, turn: turn)
+  }
+
+  private func planBesideLoop(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, turn: Int)
+  {
+    let receivedBytes = request.batches.count
+    let mayGrow = receivedBytes > 0 && topic.configuration.compression != .producer
+    lane.heavyPlans.add(mayGrow: mayGrow, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
         try ProducePlan.add(request, to: &writes, topic: topic, now: now, turn: turn, memory: ByteCutter())
@@ -156,6 +165,8 @@ final class ProduceOperation {
       switch plan {
       case .success(let writes):
         self.writes = writes
+        if receivedBytes > 0 { self.grownBytes = max(0, writes[0].sizeInBytes - receivedBytes) }
+        self.lane.heavyPlans.grownBytes += self.grownBytes
         self.beginWrites(topic)
       case .failure(let refusal): self.finish(.failure(refusal))
       }
@@ -169,6 +180,15 @@ final class ProduceOperation {
     guard !answeredParts.isEmpty, let topic else { return finish(.failure(refusal)) }
     for index in parts.indices where !answeredParts.contains(index) { parts[index].error = API.ErrorDetail(refusal) }
     succeed(topic)
+  }
+
+  /// False once the request is answered, or its call has ended.
+  private var isAwaited: Bool {
+    switch caller {
+    case .call(let call): !call.isCancelled
+    case .stream(let stream, _), .unordered(let stream, _): !stream.isOver
+    case nil: false
+    }
   }
 
   /// The context of the caller's call.
@@ -354,7 +374,7 @@ final class ProduceOperation {
     let first = parts[0]
     let forwarding = ProduceForwarding(
       calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
-      leaderEpoch: leaderEpoch, deadline: deadline, doubt: Doubt(isInDoubt))
+      leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Doubt(isInDoubt))
     tickets?[first.index] = window?.enter(first.place, first.producer)
     let parts = LoopBound(parts, on: loop)
     Task(executorPreference: loop) {
@@ -411,6 +431,8 @@ final class ProduceOperation {
     guard let caller = caller.take() else { return }
     if let waitingNumber = waitingNumber.take() { lane.stopAwaiting(waitingNumber) }
     writes.removeAll(keepingCapacity: writes.count <= 1)
+    if grownBytes > 0 { lane.heavyPlans.grownBytes -= grownBytes }
+    grownBytes = 0
     switch result {
     case .success: calls.metrics.produceTime.observe(loop.now - arrived)
     case .failure: calls.metrics.produceRefusals.add()

@@ -24,6 +24,8 @@ struct PartitionWrite: Sendable {
   /// twice.
   var isNumbered: Bool { headers.allSatisfy { $0.producer.map { $0.baseSequence >= 0 } ?? false } }
 
+  var sizeInBytes: Int { batches.reduce(0) { $0 + $1.count } }
+
   /// True if no batch names a producer.
   var isAnonymous: Bool { headers.allSatisfy { $0.producer == nil } }
 }
