@@ -88,7 +88,9 @@ class Figures:
             elif worsening < 1 / NOISE:
                 better.append(words)
         lines = [f"better: {words}" for words in better] + [f"WORSE:  {words}" for words in worse]
-        return "\n".join(lines or ["nothing has changed by more than a tenth"]) + "\n"
+        measured = {row["figure"] for row in self.rows if row["value"]}
+        missing = [f"not measured this time: {name}" for name, old in then.items() if old["value"] and name not in measured]
+        return "\n".join((lines or ["nothing has changed by more than a tenth"]) + missing) + "\n"
 
     @property
     def is_met(self):

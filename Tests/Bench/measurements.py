@@ -266,7 +266,7 @@ def cold(cluster, settings, figures):
     writing = cluster.begin(*write)
     reading = cluster.bench("consume", "--records", records, "--topic", "cold", "--warm-up", 0)
     beside = writing.results()[0]
-    name = f"{gigabytes:g} GB read cold while {rate / 1000:.0f} MB/s are written"
+    name = f"{gigabytes:g} GB read cold while writing at half speed"
     figures.add(f"{name}: p99 of writes, limit: without", beside["latency_ms"]["p99"], "ms", None,
                 alone["latency_ms"]["p99"], ("<=", 4))
     figures.add(f"{name}: written, limit: without", beside[SPEED], "MB/s", None, alone[SPEED])

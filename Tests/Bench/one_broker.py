@@ -12,11 +12,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import grpc  # noqa: E402
 
-from Harness.cluster import ROOT, Cluster, programs, until  # noqa: E402
+from Harness.cluster import Cluster, programs, until  # noqa: E402
 from Harness.stubs import broker, types  # noqa: E402
 from servers import say  # noqa: E402
 
-__all__ = ["ROOT", "OneBroker", "broker", "grpc", "say", "signal", "types", "until"]
+__all__ = ["OneBroker", "broker", "grpc", "say", "signal", "types", "until"]
 
 PROBED = 20
 

@@ -24,6 +24,12 @@ def say(text):
     print(text, file=sys.stderr, flush=True)
 
 
+def add_data_option(parser, name):
+    """Adds `--data`. Its value is a folder of this name within the given one, because it is going to be deleted."""
+    parser.add_argument("--data", type=lambda given: Path(given).resolve() / f"newswire-{name}", default=str(ROOT / ".build"),
+                        help=f"a folder on the disk to measure; newswire-{name} is made in it, and deleted")
+
+
 def until(what, condition, seconds=30.0, pause=0.05):
     end = time.monotonic() + seconds
     while True:

@@ -58,4 +58,11 @@ struct BenchTests {
     #expect((0..<100).allSatisfy { Array(values[$0]) == Array(again[$0]) })
     #expect(Set((0..<100).map { Array(values[$0]) }).count == 100)
   }
+
+  @Test("values that are compressed share no bytes within a batch", arguments: [100, 1000, 16_000])
+  func compressedValues(count: Int) {
+    let values = Values(count: count, areCompressed: true)
+    let starts = (0..<Int64((4 << 20) / count)).map { Int(bitPattern: values[$0].baseAddress) }
+    #expect(zip(starts, starts.dropFirst()).allSatisfy { $0 + count <= $1 })
+  }
 }

@@ -1,4 +1,5 @@
 import Model
+import Runtime
 import Testing
 
 @testable import NewswireCommands
@@ -54,10 +55,23 @@ struct LatencyTests {
     #expect(sum == histogram([1, 2, 3, 1_000_000, 2, 77]))
   }
 
-  @Test("callers that wait each call once in a round")
-  func closedLoop() {
-    #expect(LatencyCorrection.closedLoop(callers: 64, calls: 64_000, seconds: 2) == .interval(2_000_000))
-    #expect(LatencyCorrection.closedLoop(callers: 64, calls: 0, seconds: 2) == .none)
+  @Test("callers that wait would have called at their usual interval, however long a stall is")
+  func closedLoop() throws {
+    // Two seconds of calls that take a millisecond, and one that takes eight.
+    let measured = histogram(Array(repeating: 1_000_000, count: 2000) + [8_000_000_000])
+    let median = try #require(LatencyCorrection.closedLoop(measured).applied(to: measured).percentile(0.5))
+    #expect((2_800_000_000...3_200_000_000).contains(median))
+    #expect(LatencyCorrection.closedLoop(LatencyHistogram()) == .none)
+  }
+
+  @Test("records that were due but not sent when the time ran out count with how late they are")
+  func unsent() throws {
+    let (recorder, now) = (Recorder(), monotonicNow())
+    let pace = Pace(rate: 100, began: Instant(now.rawValue - 10_000_000_000))
+    recorder.addUnsent(500..<5000, of: pace, dueBefore: pace.due(900))
+    let latency = recorder.timeline.latency
+    #expect(latency.count == 400 && latency.least > 1_000_000_000 && latency.greatest >= 5_000_000_000)
+    #expect(recorder.timeline.records == 0)
   }
 
   @Test("a steady pace is due at equal distances, whatever happened meanwhile")

@@ -94,7 +94,7 @@ enum BenchCommands {
       let records = timeline.records
       return BenchResult(
         name: name, records: records, bytes: records * Int64(options.recordBytes), seconds: seconds, cost: cost,
-        latencyOf: load.latencyOf, timeline: timeline, correction: load.correction(records, seconds))
+        latencyOf: load.latencyOf, timeline: timeline, correction: load.correction(of: timeline.latency))
     } catch {
       await load.close()
       throw error

@@ -89,7 +89,7 @@ enum CallsCommand {
       cost: options.costs.since(before),
       latencyOf: options.rate == nil ? "a call" : "a call, from when it was due until it is answered",
       timeline: timeline,
-      correction: options.rate == nil ? .closedLoop(callers: underWay, calls: calls, seconds: seconds) : .dueTime)
+      correction: options.rate == nil ? .closedLoop(timeline.latency) : .dueTime)
   }
 
   /// Creates requests with one record each, for each partition in turn.

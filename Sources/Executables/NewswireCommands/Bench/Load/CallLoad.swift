@@ -76,6 +76,7 @@ final class CallLoad<Request: Message, Answer: Message> {
     while next < calls, failure == nil, underWay < underWayMax {
       let now = monotonicNow()
       if now >= end {
+        if let pace { recorder.addUnsent(next..<calls, of: pace, dueBefore: end) }
         calls = next
         break
       }

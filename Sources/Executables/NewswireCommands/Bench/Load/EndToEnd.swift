@@ -29,11 +29,12 @@ struct EndToEnd: Sendable {
     // The starting positions are determined before the first record is written.
     let ends = try await client.admin.listOffsets(topic: topic.name, .latest)
     let starts = ends.mapValues { StartPosition.offset($0.offset ?? 0) }
+    let values = Values(count: options.recordBytes, areCompressed: options.producing.compression != .none)
     let pace = Pace(rate: rate, began: monotonicNow() + .milliseconds(10))
     let (began, before) = try await withThrowingTaskGroup(of: Void.self) { group in
       // On the client's thread, the consumer saves a wake-up for each record.
       group.addTask(executorPreference: client.executor) { try await receive(at: pace, starts) }
-      let start = try await send(at: pace)
+      let start = try await send(values, at: pace)
       group.addTask {
         try await Task.sleep(for: Self.patience)
         throw CommandError("some records have not arrived within \(Self.patience); with --acks all, none get lost")
@@ -50,10 +51,9 @@ struct EndToEnd: Sendable {
   }
 
   /// Returns the time and the costs at the end of the warm-up.
-  private func send(at pace: Pace) async throws -> (Instant, ProcessCosts.Reading) {
+  private func send(_ values: Values, at pace: Pace) async throws -> (Instant, ProcessCosts.Reading) {
     let start = Mutex((monotonicNow(), options.costs.read()))
     let producer = client.producer(options.producing)
-    let values = Values(count: options.recordBytes)
     let thread = try EventLoop(name: "pace")
     thread.start()
     defer { thread.stop() }

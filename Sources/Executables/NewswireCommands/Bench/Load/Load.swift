@@ -18,6 +18,7 @@ final class Load: Sendable {
   private let clients: [NewswireClient]
   private let workers: [ProducerAtWork]
   private let kind: LoadKind
+  private let recorder: Recorder
   /// True if callers that wait for each record run on their client's thread.
   private let areOnClients: Bool
   /// The thread that sends records when they are due.
@@ -28,13 +29,14 @@ final class Load: Sendable {
     _ configuration: ClientConfiguration, _ options: BenchOptions, _ topic: BenchTopic, _ recorder: Recorder
   ) throws {
     kind = options.load
+    self.recorder = recorder
     areOnClients = !options.callersAreElsewhere
     if case .paced = options.load { thread = try EventLoop(name: "pace") } else { thread = nil }
     let clients = try (0..<options.clients).map { _ in
       try NewswireClient(configuration)
     }
     self.clients = clients
-    let values = Values(count: options.recordBytes)
+    let values = Values(count: options.recordBytes, areCompressed: options.producing.compression != .none)
     workers = (0..<options.producers).map { number in
       ProducerAtWork(clients[number % clients.count], options, topic, values, number: number, recorder)
     }
@@ -51,11 +53,11 @@ final class Load: Sendable {
   }
 
   /// How the latencies account for calls that were not made because earlier ones were late.
-  func correction(_ records: Int64, _ seconds: Double) -> LatencyCorrection {
+  func correction(of latency: LatencyHistogram) -> LatencyCorrection {
     switch kind {
     case .unpaced: .none
     case .paced: .dueTime
-    case .oneAtATime: .closedLoop(callers: workers.count, calls: records, seconds: seconds)
+    case .oneAtATime: .closedLoop(latency)
     }
   }
 
@@ -87,11 +89,12 @@ final class Load: Sendable {
       worker.begin(Pace(rate: rate / Double(count), began: pace.due(Int64(place))))
     }
     let steps = PacedThread(thread: thread, pace: pace, end: end, perStep: max(1, Int64(rate / 5)))
-    try await steps.run(records) { [workers] number in
+    let sent = try await steps.run(records) { [workers] number in
       try workers[Int(number % count)].handOver(number / count)
     } otherwise: { [workers] number in
       try await workers[Int(number % count)].waitAndHandOver(number / count)
     }
+    recorder.addUnsent(sent..<records, of: pace, dueBefore: end)
   }
 
   func close() async {

@@ -19,6 +19,11 @@ struct Pace: Sendable {
   /// The due time of the event with this number.
   func due(_ number: Int64) -> Instant { began + .nanoseconds(Int64(Double(number) * interval)) }
 
+  /// How many records are due before `moment`.
+  func count(dueBefore moment: Instant) -> Int64 {
+    Int64((Double((moment - began).nanoseconds) / interval).rounded(.up))
+  }
+
   /// Blocks the thread until the event with this number is due.
   func wait(for number: Int64) {
     let due = due(number)

@@ -11,10 +11,12 @@ struct PacedThread: Sendable {
   let perStep: Int64
 
   /// Runs `body` for each record. If it returns false because it would have to wait, runs `otherwise`, which may wait.
+  /// Returns how many records it has got to.
+  @discardableResult
   func run(
     _ records: Int64, body: @escaping @Sendable (Int64) throws -> Bool,
     otherwise: @escaping @Sendable (Int64) async throws -> Void
-  ) async throws {
+  ) async throws -> Int64 {
     var next: Int64 = 0
     while next < records, monotonicNow() < end {
       try Task.checkCancellation()
@@ -33,5 +35,6 @@ struct PacedThread: Sendable {
         next += 1
       }
     }
+    return next
   }
 }

@@ -74,6 +74,20 @@ final class Recorder: Sendable {
   /// Updates the interval that contains a moment.
   func at(_ moment: Instant, _ body: (inout Timeline.Interval) -> Void) { seen.withLock { $0.at(moment, body) } }
 
+  /// Adds how late the records are that were due, but not sent when the time ran out. Otherwise a stall at the end
+  /// would hardly show.
+  func addUnsent(_ numbers: Range<Int64>, of pace: Pace, dueBefore end: Instant) {
+    let now = monotonicNow()
+    let last = min(numbers.upperBound, pace.count(dueBefore: min(now, end)))
+    // There may be millions, and acknowledgements wait meanwhile.
+    let step = max(1, (last - numbers.lowerBound) / 10_000)
+    at(now) { interval in
+      for number in stride(from: numbers.lowerBound, to: last, by: Int(step)) {
+        interval.latency.add((now - pace.due(number)).nanoseconds, times: min(step, last - number))
+      }
+    }
+  }
+
   /// A copy of the timeline so far.
   var timeline: Timeline { seen.withLock { $0 } }
 }

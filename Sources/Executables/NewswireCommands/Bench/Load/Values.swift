@@ -1,16 +1,18 @@
 /// Record values: slices of one block of letters that compresses about as well as text.
 struct Values: @unchecked Sendable {
-  /// Small enough for the processor's cache, so that reading a value costs no more than if it had just been created,
-  /// and larger than the window of lz4.
-  private static let blockBytes = 256 << 10
-
   private let block: UnsafeMutableRawBufferPointer
   private let count: Int
+  /// The number of places at which a value can begin; a power of two.
+  private let startsCount: Int
 
   /// Creates values of `count` bytes. The block is never freed.
-  init(count: Int) {
+  ///
+  /// It is small enough for the processor's cache, so that reading a value costs no more than if it had just been
+  /// created. If the values `areCompressed`, it is larger than a batch instead, so that a codec finds no repetition.
+  init(count: Int, areCompressed: Bool = false) {
     self.count = count
-    block = .allocate(byteCount: count + Self.blockBytes, alignment: 16)
+    startsCount = areCompressed ? 16 << 20 : 256 << 10
+    block = .allocate(byteCount: count + startsCount, alignment: 16)
     var state: UInt64 = 0x9e37_79b9_7f4a_7c15
     for index in block.indices {
       state ^= state << 13
@@ -22,7 +24,7 @@ struct Values: @unchecked Sendable {
 
   /// The value of the record with this number.
   subscript(_ number: Int64) -> UnsafeRawBufferPointer {
-    let start = Int(truncatingIfNeeded: number &* 4099) & (Self.blockBytes - 1)
+    let start = Int(truncatingIfNeeded: number &* Int64(count | 1)) & (startsCount - 1)
     return UnsafeRawBufferPointer(rebasing: block[start..<start + count])
   }
 }

@@ -8,9 +8,10 @@ enum LatencyCorrection: Hashable, Sendable {
   /// nanoseconds.
   case interval(Int64)
 
-  /// The correction for callers that wait for their answers. The interval is the average time between a caller's calls.
-  static func closedLoop(callers: Int, calls: Int64, seconds: Double) -> LatencyCorrection {
-    calls > 0 ? .interval(max(1, Int64(seconds * 1e9 * Double(callers) / Double(calls)))) : .none
+  /// The correction for callers that wait for their answers. The interval is the median latency: the mean would grow
+  /// with the very stalls that are to be filled in.
+  static func closedLoop(_ latency: LatencyHistogram) -> LatencyCorrection {
+    latency.percentile(0.5).map { .interval(max(1, $0)) } ?? .none
   }
 
   /// The latencies including omitted calls.
