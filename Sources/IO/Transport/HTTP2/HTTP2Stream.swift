@@ -282,7 +282,7 @@ final class HTTP2Stream {
     uncredited += bytes.count
     var rest = bytes
     let messageBytesMax = session?.limits.messageBytesMax ?? 0
-    let heedsBudget = heedsBudget && session?.limits.heedsBudget ?? true
+    let heedsBudget = heedsBudget && (session?.limits.heedsBudget ?? true)
     while !isDiscarding {
       switch assembler.take(&rest, messageBytesMax: messageBytesMax, heedsBudget: heedsBudget, for: handler) {
       case .needsMore:

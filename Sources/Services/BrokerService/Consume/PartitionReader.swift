@@ -66,7 +66,7 @@ final class PartitionReader {
   /// Decoded records that have not been requested yet, the next ones last.
   private var prepared: [StructuredRecords] = []
   private var preparedBytes = 0
-  /// The leader epoch in which the last read began, or this reader.
+  /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
   private var readIn: LeaderEpoch?
   private var hasAnswered = false
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.

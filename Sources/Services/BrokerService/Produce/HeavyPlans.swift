@@ -21,6 +21,7 @@ final class HeavyPlans {
   private let loop: EventLoop
   private var waiting: ArraySlice<Job> = []
   private var runningCount = 0
+  private var isStarting = false
   /// By how much unanswered requests are larger than they were when they were received.
   var grownBytes = 0
 
@@ -37,6 +38,10 @@ final class HeavyPlans {
   }
 
   private func runNext() {
+    // A refusal lets its stream add the next request. With thousands of streams, that must not recurse.
+    guard !isStarting else { return }
+    isStarting = true
+    defer { isStarting = false }
     while runningCount < Self.runningMax, let job = waiting.popFirst() {
       // A slice keeps what it has been cut from.
       if waiting.startIndex > waiting.count { waiting = ArraySlice(Array(waiting)) }

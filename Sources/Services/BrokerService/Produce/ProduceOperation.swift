@@ -153,7 +153,7 @@ final class ProduceOperation {
   private func planBesideLoop(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, turn: Int)
   {
     let receivedBytes = request.batches.count
-    let mayGrow = receivedBytes > 0 && topic.configuration.compression != .producer
+    let mayGrow = ProducePlan.mayGrow(request, topic.configuration)
     lane.heavyPlans.add(mayGrow: mayGrow, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []

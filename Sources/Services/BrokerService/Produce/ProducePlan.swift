@@ -96,6 +96,18 @@ enum ProducePlan {
     }
   }
 
+  /// True if compressed batches of the request have to be stored with another codec, or none.
+  static func mayGrow(_ request: NewswireV1.ProduceRequest, _ configuration: TopicConfiguration) -> Bool {
+    guard let batches = request.batches.slice, configuration.compression != .producer else { return false }
+    return batches.withUnsafeBytes { bytes in
+      var sequence = RecordBatchSequence(bytes)
+      while let codec = (try? sequence.next())?.header.attributes.codec {
+        if codec != .none, configuration.recompresses(codec) { return true }
+      }
+      return false
+    }
+  }
+
   // MARK: Batches
 
   private static func write(
