@@ -51,12 +51,18 @@ enum BrokenRule: String, CaseIterable, Sendable {
   /// The plan of the runs that should detect it.
   var plan: HistoryPlan {
     var plan = HistoryPlan()
-    if self == .takesMissingForNew { plan.faults = [.vanish, .kill] }
-    guard self == .ignoresBrokerEpoch else { return plan }
-    // Replicas are lost and come back with less data, while messages about their earlier state are still in transit.
-    plan.faults = [.flip, .disk, .kill, .pause, .oneway, .slow, .delay, .reorder]
-    plan.lateness = 0.3
-    plan.groupMembers = 0
+    switch self {
+    case .takesMissingForNew: plan.faults = [.vanish, .kill]
+    case .ignoresBrokerEpoch:
+      // Replicas are lost and come back with less data, while messages about their earlier state are still in transit.
+      plan.faults = [.flip, .disk, .kill, .pause, .oneway, .slow, .delay, .reorder]
+      (plan.lateness, plan.groupMembers) = (0.3, 0)
+    case .followsOldLeaders:
+      // Leaders change while their batches are still in transit.
+      plan.faults = [.kill, .pause, .oneway, .delay, .reorder]
+      (plan.lateness, plan.groupMembers) = (0.3, 0)
+    default: break
+    }
     return plan
   }
 }
@@ -153,6 +159,15 @@ private final class FollowsOldLeaders: Wiring {
       delivery.leaderEpoch < following.epoch
     else { return [event] }
     delivery.leaderEpoch = following.epoch
+    // It is too rare that they begin exactly where the log ends, so they are moved there.
+    let shift = partition.log.logEndOffset - delivery.baseOffset
+    delivery.baseOffset = partition.log.logEndOffset
+    delivery.batches = Handful(
+      delivery.batches.map { batch in
+        var moved = batch
+        moved.baseOffset = batch.baseOffset + shift
+        return moved
+      })
     return [.batchesReceived(delivery)]
   }
 }
