@@ -4,6 +4,7 @@ import re
 import time
 from pathlib import Path
 
+import grpc
 import pytest
 
 from Harness import kafka
@@ -17,12 +18,21 @@ def resident_bytes(pid):
     return int(re.search(r"RssAnon:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text())[1]) << 10
 
 
-def read(cluster, topic):
+@pytest.fixture
+def consume(cluster):
+    """`Consume` over a connection whose windows do not grow. Otherwise the library reads gigabytes that nobody asks for."""
+    options = [("grpc.use_local_subchannel_pool", 1), ("grpc.http2.bdp_probe", 0)]
+    with grpc.secure_channel(f"localhost:{cluster.port('broker')}", cluster.credentials(), options) as channel:
+        yield channel.unary_stream(
+            "/newswire.v1.Broker/Consume", broker.ConsumeRequest.SerializeToString, broker.ConsumeResponse.FromString)
+
+
+def read(consume, topic):
     request = broker.ConsumeRequest(
         partitions=[broker.ConsumePartition(topic=topic, beginning=True)], until_end=True,
         form=types.RECORDS_FORM_STRUCTURED,
     )
-    return cluster.broker().Consume(request, timeout=120)
+    return consume(request, timeout=120)
 
 
 @pytest.mark.parametrize(
@@ -32,14 +42,14 @@ def read(cluster, topic):
         pytest.param(lambda: bomb("zstd", 60, MIB), 3, 30, id="records that expand"),
     ],
 )
-def test_many_calls_that_nobody_reads_take_little_memory(cluster, topic, batch, count, calls):
+def test_many_calls_that_nobody_reads_take_little_memory(cluster, consume, topic, batch, count, calls):
     batch = batch()
     records = 0
     for _ in range(count):
         request = broker.ProduceRequest(topic=topic, partition=0, batches=batch)
         records += cluster.broker().Produce(request, timeout=60).partitions[0].record_count
     before = resident_bytes(cluster.pid("broker-1"))
-    calls = [read(cluster, topic) for _ in range(calls)]
+    calls = [read(consume, topic) for _ in range(calls)]
     most = 0
     for _ in range(25):
         time.sleep(0.2)
@@ -48,7 +58,7 @@ def test_many_calls_that_nobody_reads_take_little_memory(cluster, topic, batch, 
     # Without limits, it was more than a gigabyte. Batches being unpacked take up to 200 MiB each.
     assert most < 700 * MIB
     # One that goes on after a while has missed nothing, and a new one is served.
-    for call in (calls[0], calls[-1], read(cluster, topic)):
+    for call in (calls[0], calls[-1], read(consume, topic)):
         assert [r.offset for answer in call for r in answer.records] == list(range(records))
     for call in calls:
         call.cancel()
