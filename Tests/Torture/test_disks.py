@@ -55,6 +55,9 @@ class Writer:
 
     def verify(self):
         """Checks that every acknowledged record can be read. Unacknowledged ones may exist too."""
+        # A broker that has just started accepts calls before it has the metadata.
+        describe, everything = self.machines.metadata("broker-1").DescribeTopics, stubs.metadata.DescribeTopicsRequest()
+        until("metadata at broker 1", lambda: can(lambda: describe(everything, timeout=5, wait_for_ready=True)), 30)
         found = {}
         for partition in range(PARTITIONS):
             place = broker.ConsumePartition(topic=TOPIC, partition=partition, beginning=True)
