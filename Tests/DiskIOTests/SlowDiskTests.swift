@@ -100,4 +100,32 @@ struct SlowDiskTests {
     try await late.close()
     try await quick.close()
   }
+
+  @Test("a read overtakes searches by time, and those that are given up are dropped", .timeLimit(.minutes(2)))
+  func manySearches() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    _ = try await log.append([batch()])
+    let held = Fault(.held, "\(bench.path)*", calls: faulty_read, times: .max)
+    let (givenUp, count) = (Latch(), 10_000)
+    let waiting = Task {
+      try await log.answers { log, completion in
+        var found: [Bool] = []
+        for _ in 0..<count {
+          log.newest(below: log.writtenEndOffset, unless: givenUp) { result in
+            found.append((try? result.get()) != nil)
+            if found.count == count { completion(.success(found.count { $0 })) }
+          }
+        }
+        log.read(from: .zero, bytesMax: 1, below: log.writtenEndOffset, check: .lookUp) { _ in givenUp.set() }
+      }
+    }
+    try await Self.until("a read that hangs") { held.changedCount == 1 }
+    _ = try await log.get { $0.writtenEndOffset }
+    held.end()
+    // The second search is begun when the first one ends, which is before the read does.
+    #expect(try await waiting.value == 2)
+    try await log.close()
+  }
 }

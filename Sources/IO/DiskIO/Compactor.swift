@@ -97,7 +97,7 @@ public final class Compactor: Sendable {
     var pace = Pace(bytesPerSecond: settings.bytesPerSecond)
     let before = run
     var told = monotonicNow()
-    while !isStopping.load(ordering: .relaxed), !work.isBrokenOff.load(ordering: .relaxed) {
+    while !isStopping.load(ordering: .relaxed), !work.breakOff.isSet {
       let step = try cleaner.step()
       run = before.with(cleaner.progress)
       switch step {

@@ -25,6 +25,8 @@ final class FolderThreads: Sendable {
     var syncTime = Duration.zero
     /// Tracks readers of data that is not in memory.
     var coldReads = ColdReads()
+    /// Searches by time go to the reading thread one at a time: one call can ask for thousands, and reads must not wait.
+    let searches = Turns(atOnce: 1)
     /// The segments whose indexes are being rebuilt.
     var rebuilding: Set<FileCache.Key> = []
 

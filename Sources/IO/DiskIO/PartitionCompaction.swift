@@ -1,7 +1,6 @@
 public import Model
 internal import Runtime
 public import SegmentedLog
-internal import Synchronization
 
 /// The progress or result of a compaction run.
 public struct CompactionRun: Hashable, Sendable {
@@ -46,14 +45,7 @@ public struct CompactionRun: Hashable, Sendable {
 struct CompactionWork: Sendable {
   let plan: CompactionPlan
   let files: PartitionFiles
-  let isBrokenOff: BreakOff
-}
-
-/// Cancels a pass.
-final class BreakOff: Sendable {
-  private let flag = Atomic<Bool>(false)
-  func set() { flag.store(true, ordering: .sequentiallyConsistent) }
-  func load(ordering: AtomicLoadOrdering) -> Bool { flag.load(ordering: .sequentiallyConsistent) }
+  let breakOff: Latch
 }
 
 /// A log's compaction state.
@@ -63,7 +55,7 @@ struct CompactionTrack {
   /// True if retention was due during a run.
   var hasPutOffRetention = false
   /// Cancels the current run; nil if there is none.
-  var breakOff: BreakOff?
+  var breakOff: Latch?
   /// The log's layout as the run last saw it. If it has changed otherwise, the segments that the run reads may be gone.
   var layout: UInt32 = 0
   /// The current or latest run.
@@ -119,15 +111,15 @@ extension PartitionLog {
     run.targetEnd = target ?? plan.dirtyEnd
     run.passBytes = plan.sizeInBytes
     compaction.run = run
-    let breakOff = compaction.breakOff ?? BreakOff()
+    let breakOff = compaction.breakOff ?? Latch()
     compaction.breakOff = breakOff
     compaction.layout = log.layout
-    return CompactionWork(plan: plan, files: files, isBrokenOff: breakOff)
+    return CompactionWork(plan: plan, files: files, breakOff: breakOff)
   }
 
   /// Installs a compacted segment. Returns false if the log has changed and cannot use it.
   func takeIn(_ segment: CleanedSegment, _ run: CompactionRun) -> Bool {
-    guard compaction.layout == log.layout, compaction.breakOff?.load(ordering: .relaxed) != true,
+    guard compaction.layout == log.layout, compaction.breakOff?.isSet != true,
       log.swap(in: segment, tombstonesEnd: owner?.tombstonesEnd, into: &effects)
     else { return false }
     compaction.layout = log.layout

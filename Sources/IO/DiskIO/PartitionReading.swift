@@ -1,6 +1,6 @@
 public import Bytes
 public import Model
-internal import Runtime
+public import Runtime
 public import SegmentedLog
 
 /// Whole batches of a log, in memory or as a range of the open segment file. They are sent without being decoded.
@@ -231,49 +231,57 @@ extension PartitionLog {
     } catch { completion(.failure(error)) }
   }
 
-  /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none.
+  /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none. Fails with `closed` if
+  /// `givenUp` is set before its turn.
   public func offset(
-    atOrAfter timestamp: Timestamp, below limit: Offset,
+    atOrAfter timestamp: Timestamp, below limit: Offset, unless givenUp: Latch? = nil,
     completion: @escaping (Result<TimestampedOffset?, LogFailure>) -> Void
   ) {
     guard let search = log.timeLookUp(timestamp, below: limit) else { return completion(.success(nil)) }
     let (decompressor, layout) = (decompressor, log.layout)
-    look { (storage) throws(LogFailure) in
+    lookInTurn(unless: givenUp) { (storage) throws(LogFailure) in
       try search.perform(on: storage, decompressor: decompressor)
-    } completion: { [weak self] result in
-      if case .failure = result, let self, layout != log.layout {
-        return offset(atOrAfter: timestamp, below: limit, completion: completion)
-      }
-      completion(result)
+    } completion: { [self] result in
+      guard case .failure = result, layout != log.layout else { return completion(result) }
+      offset(atOrAfter: timestamp, below: limit, unless: givenUp, completion: completion)
     }
   }
 
-  /// Finds the record with the latest timestamp below `limit`; nil if there is none.
+  /// Finds the record with the latest timestamp below `limit`; nil if there is none. `givenUp` is as for `offset`.
   public func newest(
-    below limit: Offset, completion: @escaping (Result<TimestampedOffset?, LogFailure>) -> Void
+    below limit: Offset, unless givenUp: Latch? = nil,
+    completion: @escaping (Result<TimestampedOffset?, LogFailure>) -> Void
   ) {
-    guard let newest = log.newest else { return completion(.success(nil)) }
-    guard newest.offset >= limit else {
-      return offset(atOrAfter: newest.timestamp, below: limit, completion: completion)
+    func find(_ time: Timestamp?) {
+      guard let time else { return completion(.success(nil)) }
+      offset(atOrAfter: time, below: limit, unless: givenUp, completion: completion)
     }
+    guard let newest = log.newest, newest.offset >= limit else { return find(log.newest?.timestamp) }
     // The newest record is not below the limit, so look for the newest one that is.
     let facts = log.segmentFacts
     let earlier = facts.filter { $0.offsets.upperBound <= limit }.compactMap(\.newest).max()
     // A segment that begins at the limit may not have files yet.
-    guard !facts.contains(where: { $0.offsets.lowerBound == limit }) else {
-      guard let earlier else { return completion(.success(nil)) }
-      return offset(atOrAfter: earlier, below: limit, completion: completion)
-    }
+    guard !facts.contains(where: { $0.offsets.lowerBound == limit }) else { return find(earlier) }
     let (search, layout) = (log.cutLookUp(to: limit), log.layout)
-    look(search.perform) { [weak self] result in
-      if case .failure = result, let self, layout != log.layout {
-        return self.newest(below: limit, completion: completion)
+    lookInTurn(unless: givenUp, search.perform) { [self] result in
+      switch result {
+      case .success(let point): find([earlier, point.newest?.timestamp].compactMap(\.self).max())
+      case .failure where layout != log.layout: self.newest(below: limit, unless: givenUp, completion: completion)
+      case .failure(let failure): completion(.failure(failure))
       }
-      guard let self, case .success(let point) = result else { return completion(result.map { $0.newest }) }
-      guard let time = [earlier, point.newest?.timestamp].compactMap(\.self).max() else {
-        return completion(.success(nil))
+    }
+  }
+
+  private func lookInTurn<Answer: Sendable>(
+    unless givenUp: Latch?, _ work: @escaping @Sendable (PartitionFiles) throws(LogFailure) -> Answer,
+    completion: @escaping (Result<Answer, LogFailure>) -> Void
+  ) {
+    threads.gathering.value.searches.add { [self] done in
+      func finish(_ result: Result<Answer, LogFailure>) {
+        done()
+        completion(result)
       }
-      offset(atOrAfter: time, below: limit, completion: completion)
+      if isClosing || givenUp?.isSet == true { finish(.failure(.closed)) } else { look(work, completion: finish) }
     }
   }
 

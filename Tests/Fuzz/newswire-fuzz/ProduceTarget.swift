@@ -39,7 +39,7 @@ func fuzzProduce(_ bytes: UnsafeRawBufferPointer) {
     request.batches = .bytes(ByteSlice(batches))
   }
   let topic = topics[number % topics.count]
-  _ = ProducePlan.isHeavy(request, topic.configuration)
+  _ = ProducePlan.effort(for: request, topic.configuration)
   do throws(Refusal) {
     var writes: [PartitionWrite] = []
     try ProducePlan.add(

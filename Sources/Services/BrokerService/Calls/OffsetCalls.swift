@@ -60,6 +60,17 @@ extension BrokerCalls {
   private func listOffset(
     _ item: API.ListOffsetsPartition, _ place: TopicPartition
   ) async throws -> API.ListedOffset {
+    let givenUp = Latch()
+    return try await withTaskCancellationHandler {
+      try await listOffset(item, place, unless: givenUp)
+    } onCancel: {
+      givenUp.set()
+    }
+  }
+
+  private func listOffset(
+    _ item: API.ListOffsetsPartition, _ place: TopicPartition, unless givenUp: Latch
+  ) async throws -> API.ListedOffset {
     try await lanes.on(place) { partition, completion in
       let bounds = try partition.state.offsets(isComplete: item.at != .earliest(true))
       let log = partition.log
@@ -83,8 +94,8 @@ extension BrokerCalls {
       case .earliest(true): answer(log.logStartOffset, log.epochs.epoch(at: log.logStartOffset))
       case nil, .latest(true): answer(bounds.limit, nil)
       case .timestampMs(let time):
-        log.offset(atOrAfter: Timestamp(time), below: bounds.limit, completion: found)
-      case .maxTimestamp(true): log.newest(below: bounds.limit, completion: found)
+        log.offset(atOrAfter: Timestamp(time), below: bounds.limit, unless: givenUp, completion: found)
+      case .maxTimestamp(true): log.newest(below: bounds.limit, unless: givenUp, completion: found)
       case .earliest, .latest, .maxTimestamp:
         throw Refusal(.invalidRequest, "earliest, latest and max_timestamp must be true if set", field: "partitions.at")
       }

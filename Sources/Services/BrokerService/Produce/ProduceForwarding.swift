@@ -7,7 +7,6 @@ internal import Observability
 internal import Partition
 internal import RecordBatch
 internal import Runtime
-internal import Synchronization
 internal import Transport
 
 /// Writes to one partition that another broker leads, or none. They are sent as one request.
@@ -26,7 +25,7 @@ struct ProduceForwarding: Sendable {
   let writerEpoch: Int64?
   let deadline: Instant
   /// Whether an earlier attempt, here or by the caller, may have left the records in a log.
-  var doubt: Doubt
+  var doubt: Latch
 
   private var place: TopicPartition { topic.place(writes[0].partition) }
   private var isNumbered: Bool { writes[0].isNumbered }
@@ -48,7 +47,7 @@ struct ProduceForwarding: Sendable {
     for half in [writes[..<(writes.count / 2)], writes[(writes.count / 2)...]] {
       var forwarding = self
       forwarding.writes = Array(half)
-      forwarding.doubt = Doubt(false)
+      forwarding.doubt = Latch()
       // After the deadline, the stream's next writes may be on their way.
       let late = Outcome.failure(Refusal(.deadlineExceeded, "the records could not be sent to the leader in time"))
       outcomes += monotonicNow() < deadline ? await forwarding.run() : half.map { _ in late }
@@ -91,7 +90,7 @@ struct ProduceForwarding: Sendable {
       throw Refusal(.outcomeUnknown, "the records may or may not have reached the leader: \(status.message)")
     } catch {
       let refusal = Refusal(error)
-      guard doubt.isThere, !Self.ofNumbers.contains(refusal.reason) else { throw refusal }
+      guard doubt.isSet, !Self.ofNumbers.contains(refusal.reason) else { throw refusal }
       throw Refusal(
         .outcomeUnknown, "the records may or may not be in the log; the last attempt failed: \(refusal.message)")
     }
@@ -103,11 +102,11 @@ struct ProduceForwarding: Sendable {
     let didNotArrive =
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
-    if !didNotArrive { doubt.arise() }
+    if !didNotArrive { doubt.set() }
     guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
     // Too few replicas at the new leader: the records may still be in the old leader's log, and come back with it.
     return CallRouting.isPassing(error) || refusal?.reason == .outcomeUnknown
-      || refusal?.reason == .notEnoughReplicas && doubt.isThere
+      || refusal?.reason == .notEnoughReplicas && doubt.isSet
   }
 
   /// Refusals of a whole request, before anything is appended, that a single batch can cause.
@@ -137,17 +136,6 @@ struct ProduceForwarding: Sendable {
       topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire, timeout: left,
       leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
   }
-}
-
-/// Whether records may be in a log although that was never confirmed.
-final class Doubt: Sendable {
-  private let flag: Atomic<Bool>
-
-  init(_ isThere: Bool) { flag = Atomic(isThere) }
-
-  var isThere: Bool { flag.load(ordering: .relaxed) }
-
-  func arise() { flag.store(true, ordering: .relaxed) }
 }
 
 /// Resumes a task that waits for one append.

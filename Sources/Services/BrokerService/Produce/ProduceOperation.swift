@@ -134,7 +134,8 @@ final class ProduceOperation {
 
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic) throws(Refusal) {
     let (now, turn) = (wallClock(), lane.nextTurn())
-    if !ProducePlan.isHeavy(request, topic.configuration) {
+    let effort = ProducePlan.effort(for: request, topic.configuration)
+    if effort == .little {
       let allowance = request.batches.count > 0 ? lane.produceSpares.allowance.renewed(at: loop.now) : nil
       do throws(Refusal) {
         try ProducePlan.add(
@@ -147,13 +148,13 @@ final class ProduceOperation {
         guard allowance?.isUsedUp == true else { throw error }
       }
     }
-    planBesideLoop(request, topic, at: now, turn: turn)
+    planBesideLoop(request, topic, at: now, turn: turn, mayGrow: effort == .repacking)
   }
 
-  private func planBesideLoop(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, turn: Int)
-  {
+  private func planBesideLoop(
+    _ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, turn: Int, mayGrow: Bool
+  ) {
     let receivedBytes = request.batches.count
-    let mayGrow = ProducePlan.mayGrow(request, topic.configuration)
     lane.heavyPlans.add(mayGrow: mayGrow, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
@@ -374,7 +375,7 @@ final class ProduceOperation {
     let first = parts[0]
     let forwarding = ProduceForwarding(
       calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
-      leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Doubt(isInDoubt))
+      leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt))
     tickets?[first.index] = window?.enter(first.place, first.producer)
     let parts = LoopBound(parts, on: loop)
     Task(executorPreference: loop) {

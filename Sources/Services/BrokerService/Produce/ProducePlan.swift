@@ -76,35 +76,34 @@ enum ProducePlan {
       id: ProducerID(state.producerID), epoch: ProducerEpoch(epoch), baseSequence: state.baseSequence)
   }
 
-  /// True if planning the request would block an event loop for too long.
-  static func isHeavy(_ request: NewswireV1.ProduceRequest, _ configuration: TopicConfiguration) -> Bool {
+  /// What planning a request takes.
+  enum Effort {
+    case little
+    /// It would block an event loop for too long.
+    case much
+    /// That too, and it may grow: compressed batches have to be stored with another codec, or none.
+    case repacking
+  }
+
+  static func effort(for request: NewswireV1.ProduceRequest, _ configuration: TopicConfiguration) -> Effort {
     guard let batches = request.batches.slice, !batches.isEmpty else {
-      return request.records.count > 1000
+      let isMuch =
+        request.records.count > 1000
         || configuration.codec != .none && request.records.reduce(0) { $0 + $1.roughSize } > quickBytesMax
+      return isMuch ? .much : .little
     }
     let isLarge = batches.count > quickBytesMax
-    guard isLarge || configuration.compression != .producer else { return false }
+    guard isLarge || configuration.compression != .producer else { return .little }
     return batches.withUnsafeBytes { bytes in
-      var sequence = RecordBatchSequence(bytes)
+      var (sequence, effort) = (RecordBatchSequence(bytes), Effort.little)
       while let batch = try? sequence.next() {
         let codec = batch.header.attributes.codec
         let (isOpened, isPacked) = (codec != CompressionCodec.none, configuration.recompresses(codec))
         // Even a small batch can hold much to be compressed again.
-        if isLarge ? isOpened || isPacked : isOpened && isPacked { return true }
+        if isOpened, isPacked { return .repacking }
+        if isLarge, isOpened || isPacked { effort = .much }
       }
-      return false
-    }
-  }
-
-  /// True if compressed batches of the request have to be stored with another codec, or none.
-  static func mayGrow(_ request: NewswireV1.ProduceRequest, _ configuration: TopicConfiguration) -> Bool {
-    guard let batches = request.batches.slice, configuration.compression != .producer else { return false }
-    return batches.withUnsafeBytes { bytes in
-      var sequence = RecordBatchSequence(bytes)
-      while let codec = (try? sequence.next())?.header.attributes.codec {
-        if codec != .none, configuration.recompresses(codec) { return true }
-      }
-      return false
+      return effort
     }
   }
 

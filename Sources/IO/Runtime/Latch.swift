@@ -1,0 +1,15 @@
+internal import Synchronization
+
+/// A flag that any thread can set, and that then stays set.
+public final class Latch: Sendable {
+  private let flag: Atomic<Bool>
+
+  /// Creates a latch.
+  public init(isSet: Bool = false) { flag = Atomic(isSet) }
+
+  /// True once it has been set.
+  public var isSet: Bool { flag.load(ordering: .acquiring) }
+
+  /// Sets it for good.
+  public func set() { flag.store(true, ordering: .releasing) }
+}

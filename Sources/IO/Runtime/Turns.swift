@@ -1,0 +1,34 @@
+/// Starts jobs in the order in which they were added, only a few at a time. Belongs to one loop.
+public final class Turns {
+  /// A job. It calls `done` once, at once or later.
+  public typealias Job = (_ done: @escaping () -> Void) -> Void
+
+  private var waiting: ArraySlice<Job> = []
+  private var freeCount: Int
+  private var isStarting = false
+
+  /// Creates turns for `count` jobs at a time.
+  public init(atOnce count: Int) { freeCount = count }
+
+  /// Starts `job` in its turn, which may be now.
+  public func add(_ job: @escaping Job) {
+    waiting.append(job)
+    startNext()
+  }
+
+  private func startNext() {
+    // Thousands of jobs in a row may end at once, or add another one. That must not recurse.
+    guard !isStarting else { return }
+    isStarting = true
+    defer { isStarting = false }
+    while freeCount > 0, let job = waiting.popFirst() {
+      // A slice keeps what it has been cut from.
+      if waiting.startIndex > waiting.count { waiting = ArraySlice(Array(waiting)) }
+      freeCount -= 1
+      job { [self] in
+        freeCount += 1
+        startNext()
+      }
+    }
+  }
+}
