@@ -174,9 +174,10 @@ final class ClusterLink {
 
   /// Learns the current leader from a broker's refusal, if it names one.
   func learn(_ partition: TopicPartition, from error: NewswireError) {
-    if let leader = error.namedLeader, cache.learn(partition, leader: leader.id, leaderEpoch: leader.epoch) {
-      tell([.topic(partition.topic)])
-    }
+    guard let leader = error.namedLeader,
+      cache.learn(partition, leader: leader.id, leaderEpoch: leader.epoch, topicID: error.metadata["topic_id"])
+    else { return }
+    tell([.topic(partition.topic)])
   }
 
   private func tell(_ changes: [MetadataCache.Change]) {

@@ -106,11 +106,12 @@ struct MetadataCache {
     version += 1
   }
 
-  /// Applies the leader named in a broker's refusal. Returns true if it was new.
-  mutating func learn(_ partition: TopicPartition, leader: Int32, leaderEpoch: Int32) -> Bool {
+  /// Applies the leader named in a broker's refusal. Returns true if it was new. A refusal about another `topicID`
+  /// is ignored: the epochs of a deleted topic would outrank those of its successor.
+  mutating func learn(_ partition: TopicPartition, leader: Int32, leaderEpoch: Int32, topicID: String? = nil) -> Bool {
     let index = Int(partition.partition)
-    guard let known = topics[partition.topic]?.partitions, known.indices.contains(index),
-      leaderEpoch > known[index].leaderEpoch
+    guard let known = topics[partition.topic], known.partitions.indices.contains(index),
+      leaderEpoch > known.partitions[index].leaderEpoch, topicID == nil || topicID == "\(known.id)"
     else { return false }
     topics[partition.topic]!.partitions[index] = Partition(leader: leader, leaderEpoch: leaderEpoch)
     version += 1

@@ -107,6 +107,8 @@ struct MetadataCacheTests {
     #expect(cache.learn(TopicPartition("t", 1), leader: 2, leaderEpoch: 4) == false)
     #expect(cache.leader(of: TopicPartition("t", 1)) == nil)
     #expect(cache.leader(of: TopicPartition("x", 0)) == nil)
+    #expect(cache.learn(TopicPartition("t", 0), leader: 3, leaderEpoch: 9, topicID: "\(two)") == false)
+    #expect(cache.learn(TopicPartition("t", 0), leader: 3, leaderEpoch: 9, topicID: "\(one)") == true)
   }
 
   @Test("nodes are replaced by a picture that is at least as new; those at work come first")

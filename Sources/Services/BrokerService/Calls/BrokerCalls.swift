@@ -108,7 +108,9 @@ extension Topic {
 
 extension BrokerCalls {
   /// The broker that leads a partition, according to the metadata.
-  func responsible(for state: PartitionState, _ name: String, in image: MetadataImage) -> Responsible {
+  private func responsible(
+    for state: PartitionState, of topic: TopicID, _ name: String, in image: MetadataImage
+  ) -> Responsible {
     guard let leader = state.leader else {
       return .nobody(Refusal(.leaderNotAvailable, "\(name) has no leader at the moment"))
     }
@@ -122,7 +124,7 @@ extension BrokerCalls {
       .notLeader, "broker \(leader) leads \(name), not broker \(id)",
       metadata: [
         "leader_id": "\(leader)", "leader_address": "\(address.host):\(address.port)",
-        "leader_epoch": "\(state.leaderEpoch)",
+        "leader_epoch": "\(state.leaderEpoch)", "topic_id": "\(topic)",
       ])
     return .elsewhere(node: "broker/\(leader)", address: own, refusal: refusal)
   }
@@ -138,7 +140,7 @@ extension BrokerCalls {
     guard let near = image.replica(of: state, in: rack, preferably: id),
       let listeners = image.broker(near)?.registration.listeners, let own = listeners.first,
       let address = listeners.at(listener)
-    else { return responsible(for: state, name, in: image) }
+    else { return responsible(for: state, of: place.topic, name, in: image) }
     guard near != id else { return .here }
     let refusal = Refusal(
       .notLeader, "broker \(near) holds \(name) in rack \"\(rack)\", not broker \(id)",
