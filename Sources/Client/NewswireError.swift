@@ -44,6 +44,20 @@ public struct NewswireError: Error, Hashable, Sendable {
   }
 }
 
+extension NewswireError {
+  /// True if both have the same reason, message, retriability and metadata.
+  public static func == (one: Self, other: Self) -> Bool {
+    (one.reason, one.message, one.isRetriable, one.metadata)
+      == (other.reason, other.message, other.isRetriable, other.metadata)
+  }
+
+  /// Hashes the reason and the message.
+  public func hash(into hasher: inout Hasher) {
+    hasher.combine(reason)
+    hasher.combine(message)
+  }
+}
+
 extension NewswireError: CustomStringConvertible {
   /// The message, followed by the reason.
   public var description: String { "\(message) (\(reason))" }

@@ -5,6 +5,7 @@ final class PartitionProgress: Sendable {
   private let offset = Atomic<Int64>(-1)
   private let epoch = Atomic<Int32>(-1)
   private let revoked = Atomic<Bool>(false)
+  private let announced = Atomic<Bool>(false)
   /// The topic's ID if a group assigned the partition, to detect a new topic with the same name.
   let topicID: [UInt8]
 
@@ -26,4 +27,7 @@ final class PartitionProgress: Sendable {
   var isRevoked: Bool { revoked.load(ordering: .relaxed) }
 
   func revoke() { revoked.store(true, ordering: .relaxed) }
+
+  /// True for the first caller only, who is to tell the application that the partition has been revoked.
+  func claimAnnouncement() -> Bool { !announced.exchange(true, ordering: .relaxed) }
 }

@@ -345,8 +345,8 @@ final class GroupSession {
     let me = LoopBound(self, on: loop)
     queue.withdraw(Set(partitions)) {
       me.execute { session in
-        // Some may have been lost since, and even been assigned again.
-        let owned = partitions.filter { tokens[$0] != nil && session.progress[$0] === tokens[$0] }
+        // Some may have been lost since, and even been assigned again. A member that leaves lets go of some twice.
+        let owned = partitions.filter { session.progress[$0] === tokens[$0] && tokens[$0]?.claimAnnouncement() == true }
         session.tell { listener in
           if !owned.isEmpty { await listener.onRevoked(owned) }
           me.execute { $0.commitLast(partitions, tokens, then) }

@@ -211,7 +211,7 @@ extension ProduceSender {
     let error = NewswireError(
       .deadlineExceeded,
       "records for partition \(request.partition) were not sent within \(options.deliveryTimeout): they have "
-        + "waited that long for earlier ones, or for `linger`", isRetriable: true)
+        + "waited that long for earlier ones", isRetriable: true)
     request.result = .failure(error)
     requests[turn.number] = request
     // They have no sequence numbers, so none are missing.

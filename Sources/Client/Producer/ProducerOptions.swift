@@ -55,7 +55,7 @@ public struct ProducerOptions: Sendable {
   public var compressionLevel: Int?
   /// The target size of a batch in bytes. A batch is sent when it is full or when `linger` has passed.
   public var batchBytes = 128 << 10
-  /// How long a record waits for others to join its batch.
+  /// How long a record waits for others to join its batch; at most half of `deliveryTimeout`.
   public var linger: Duration = .milliseconds(5)
   /// The maximum size of a request in bytes. Waiting batches for the same partition are sent together up to this size.
   public var requestBytes = 1 << 20
@@ -68,7 +68,7 @@ public struct ProducerOptions: Sendable {
   /// as long as their total size stays within `2 * requestsInFlight * requestBytes`. With 1, there is never more than one.
   public var requestsInFlight = 5
   /// How long a record may take from `send` to its acknowledgement, including retries. If a broker hangs, up to two
-  /// more seconds can pass before the record is given up. It includes `linger`, and so must be longer.
+  /// more seconds can pass before the record is given up. It includes `linger`.
   public var deliveryTimeout: Duration = .seconds(120)
   /// How long the replicas may take to acknowledge one request.
   public var requestTimeout: Duration = .seconds(30)
@@ -92,7 +92,7 @@ public struct ProducerOptions: Sendable {
     let batch = max(batchBytes, 1 << 10)
     return .init(
       batchBytes: batch, requestBytes: min(max(requestBytes, batch), 3 << 20), recordBytesMax: recordBytesMax,
-      linger: max(linger, .zero))
+      linger: max(min(linger, deliveryTimeout / 2), .zero))
   }
 
   /// The limit on bytes in flight to one broker once there are more than `requestsInFlight` requests.

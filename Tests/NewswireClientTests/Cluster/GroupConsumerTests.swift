@@ -322,7 +322,7 @@ struct GroupConsumerTests {
     let other = read(client.groupConsumer(group: "g", topics: ["t"]), as: 2, into: ledger)
     try await wait { cluster.state.withLock { $0.groups["g"]!.members[first.memberID] == nil } }
     try await reading.value
-    #expect(revoked.withLock { Set($0) } == [0, 1])
+    #expect(revoked.withLock { $0.sorted() } == [0, 1])
     await client.close()
     _ = await other.result
     await cluster.stop()
