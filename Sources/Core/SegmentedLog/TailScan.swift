@@ -105,21 +105,15 @@ struct TailScan {
   private func end<Storage>(
     ofBatchAt place: LogPosition, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Int? {
-    let head = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) { Array($0) }
-    guard head.count == RecordBatchHeader.byteCount else { return nil }
-    let (offset, length, magic, checksum) = head.withUnsafeBytes {
-      (
-        $0.bigEndian(Int64.self, at: 0), $0.bigEndian(Int32.self, at: 8), $0.bigEndian(Int8.self, at: 16),
-        $0.bigEndian(UInt32.self, at: 17)
-      )
-    }
+    guard let head = try Head(at: place, &scanner) else { return nil }
+    let (length, checksum) = (head.length, head.checksum)
     func end(_ length: Int32) -> Int { place.position + RecordBatchHeader.uncountedBytes + Int(length) }
     let possible = place.position + RecordBatchHeader.byteCount...scanner.end
     // The checksum does not cover the length, and so can tell the right one.
     for end in [scanner.end] + (0..<32).map({ end(length ^ 1 << $0) }) where possible.contains(end) {
       if try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: end) == checksum { return end }
     }
-    let (isOffsetRight, isMagicRight) = (offset == place.offset.rawValue, magic == RecordBatchHeader.magic)
+    let (isOffsetRight, isMagicRight) = (head.offset == place.offset.rawValue, head.magic == RecordBatchHeader.magic)
     guard end(length) >= possible.lowerBound else { return isOffsetRight && isMagicRight ? scanner.end : nil }
     return possible.contains(end(length)) && (isOffsetRight || isMagicRight) ? end(length) : nil
   }
@@ -160,21 +154,20 @@ struct TailScan {
     guard try hasUnwrittenSector(from: place, to: end, &scanner) else {
       return try lacksLastByte(from: place, to: end, &scanner)
     }
-    guard end - place.position >= RecordBatchHeader.byteCount else { return true }
-    let (length, stated) = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) {
-      (Int($0.bigEndian(Int32.self, at: 8)), $0.bigEndian(UInt32.self, at: 17))
-    }
-    guard let found = try scanner.checksum(from: checkedFrom, to: end) else { return true }
-    if (found ^ stated).nonzeroBitCount <= 1 {
+    guard end - place.position >= RecordBatchHeader.byteCount, let head = try Head(at: place, &scanner),
+      let found = try scanner.checksum(from: checkedFrom, to: end)
+    else { return true }
+    let difference = found ^ head.checksum
+    if difference.nonzeroBitCount <= 1 {
       // The fault is in front of the checked bytes.
       guard Self.sectorEnd(of: place.position) <= checkedFrom else { return false }
       return try hasUnwrittenSector(from: place, to: place.position + 1, &scanner)
     }
     // The larger a torn batch, the more likely some bit seems to explain it.
     let isSmall = end - checkedFrom <= 16 << 10
-    guard place.position + RecordBatchHeader.uncountedBytes + length == end,
+    guard place.position + RecordBatchHeader.uncountedBytes + Int(head.length) == end,
       try isSmall ? true : hasZerosOfItsOwn(from: place.position + RecordBatchHeader.byteCount, to: end, &scanner),
-      let flipped = CRC32C.flippedByte(among: end - checkedFrom, difference: found ^ stated).map({ checkedFrom + $0 })
+      let flipped = CRC32C.flippedByte(among: end - checkedFrom, difference: difference).map({ checkedFrom + $0 })
     else { return true }
     // A sector that held a single set bit may have been lost, too.
     return try scanner.withBytes(at: flipped, count: Self.sectorEnd(of: flipped) - flipped) {
@@ -189,12 +182,11 @@ struct TailScan {
     let areZeros = try scanner.withBytes(at: end - 1, count: Self.sectorEnd(of: end - 1) - end + 1) {
       $0.count >= Self.tornBytesMin && $0.allSatisfy { $0 == 0 }
     }
-    guard areZeros, end - place.position >= RecordBatchHeader.byteCount,
+    guard areZeros, end - place.position >= RecordBatchHeader.byteCount, let head = try Head(at: place, &scanner),
       let found = try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: end)
     else { return false }
-    let stated = try scanner.withBytes(at: place.position + 17, count: 4) { $0.bigEndian(UInt32.self, at: 0) }
     func checksum(_ byte: UInt8) -> UInt32 { withUnsafeBytes(of: byte) { CRC32C.checksum(of: $0) } }
-    return (1...255).contains { checksum($0) ^ checksum(0) == found ^ stated }
+    return (1...255).contains { checksum($0) ^ checksum(0) == found ^ head.checksum }
   }
 
   /// True if zeros like those of a torn write are followed by other bytes in their sector, which no torn write leaves.
@@ -248,6 +240,26 @@ struct TailScan {
     let offsetBytes = withUnsafeBytes(of: place.offset.rawValue.bigEndian) { Array($0) }
     // The offset is followed by the length, which is never zero.
     return count >= 12 || offsetBytes.prefix(count).contains { $0 != 0 }
+  }
+}
+
+/// The first fields of a batch as they are on the disk, whether they make sense or not.
+private struct Head {
+  let offset: Int64
+  let length: Int32
+  let magic: Int8
+  let checksum: UInt32
+
+  /// Nil if the file ends within the batch's header.
+  init?<Storage>(at place: LogPosition, _ scanner: inout SegmentScanner<Storage>) throws(LogFailure) {
+    let bytes = try scanner.withBytes(at: place.position, count: RecordBatchHeader.byteCount) { Array($0) }
+    guard bytes.count == RecordBatchHeader.byteCount else { return nil }
+    (offset, length, magic, checksum) = bytes.withUnsafeBytes {
+      (
+        $0.bigEndian(Int64.self, at: 0), $0.bigEndian(Int32.self, at: 8), $0.bigEndian(Int8.self, at: 16),
+        $0.bigEndian(UInt32.self, at: 17)
+      )
+    }
   }
 }
 

@@ -29,7 +29,7 @@ struct EndToEnd: Sendable {
     // The starting positions are determined before the first record is written.
     let ends = try await client.admin.listOffsets(topic: topic.name, .latest)
     let starts = ends.mapValues { StartPosition.offset($0.offset ?? 0) }
-    let values = Values(count: options.recordBytes, areCompressed: options.producing.compression != .none)
+    let values = Values(for: options)
     let pace = Pace(rate: rate, began: monotonicNow() + .milliseconds(10))
     let (began, before) = try await withThrowingTaskGroup(of: Void.self) { group in
       // On the client's thread, the consumer saves a wake-up for each record.

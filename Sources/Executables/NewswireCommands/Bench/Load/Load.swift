@@ -36,7 +36,7 @@ final class Load: Sendable {
       try NewswireClient(configuration)
     }
     self.clients = clients
-    let values = Values(count: options.recordBytes, areCompressed: options.producing.compression != .none)
+    let values = Values(for: options)
     workers = (0..<options.producers).map { number in
       ProducerAtWork(clients[number % clients.count], options, topic, values, number: number, recorder)
     }

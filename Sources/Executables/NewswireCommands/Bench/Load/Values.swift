@@ -1,9 +1,16 @@
+internal import NewswireClient
+
 /// Record values: slices of one block of letters that compresses about as well as text.
 struct Values: @unchecked Sendable {
   private let block: UnsafeMutableRawBufferPointer
   private let count: Int
   /// The number of places at which a value can begin; a power of two.
   private let startsCount: Int
+
+  /// Creates the values for the producers of a measurement.
+  init(for options: BenchOptions) {
+    self.init(count: options.recordBytes, areCompressed: options.producing.compression != .none)
+  }
 
   /// Creates values of `count` bytes. The block is never freed.
   ///
