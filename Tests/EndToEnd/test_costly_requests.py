@@ -1,12 +1,14 @@
 """Small requests that ask for much work. However they are answered, other clients must still be served."""
 
 import contextlib
+import gzip
 import threading
 import time
 
 import grpc
 import pytest
 from test_bombs import MIB, bomb, peak_bytes, produce, zstd
+from test_http2 import HEADERS_OF_CALL, PREFACE, SETTINGS, Peer, frame
 
 from Harness import kafka
 from Harness.cluster import Cluster
@@ -172,3 +174,15 @@ def test_compressed_messages_that_hold_much_are_opened_one_at_a_time_and_may_be_
         for call in calls[::3]:
             call.cancel()
         assert {call.code() for call in calls} <= {grpc.StatusCode.NOT_FOUND, grpc.StatusCode.CANCELLED}
+
+
+def test_compressed_requests_that_never_end_count_towards_the_budget(tmp_path):
+    packed = gzip.compress(bytes(4_000_000))
+    message = b"\1" + len(packed).to_bytes(4, "big") + packed
+    headers = HEADERS_OF_CALL + b"\0\x0dgrpc-encoding\4gzip"
+    calls = (frame(1, 4, stream, headers) + frame(0, 0, stream, message) for stream in range(1, 400, 2))
+    with Cluster(tmp_path) as own, Peer(own) as peer:
+        peer.send(PREFACE + SETTINGS + b"".join(calls))
+        # Only a refusal answers a request that has not ended.
+        peer.frames_until(lambda received: received[0] == 1 and received[2] == 399)
+        assert peak_bytes(own.pid("broker-1")) < 500 * MIB

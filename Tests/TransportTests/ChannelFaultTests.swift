@@ -41,6 +41,23 @@ struct ChannelFaultTests {
     client.stop()
   }
 
+  @Test("a call ends at its deadline although the one before had a later one and the server says nothing")
+  func earlierDeadline() async throws {
+    let count = Counter()
+    let server = try await ScriptedServer.start { stream, _, _ in
+      count.increment()
+      if count.value == 1 { stream.answer(Parcel()) }
+    }
+    let channel = client.channel([server.port])
+    _ = try await channel.unary(Echo.unary, Parcel(), options: CallOptions(timeout: .seconds(3600)))
+    let status = await failure {
+      _ = try await channel.unary(Echo.unary, Parcel(), options: CallOptions(timeout: .milliseconds(100)))
+    }
+    #expect(status.code == .deadlineExceeded)
+    server.stop()
+    client.stop()
+  }
+
   @Test("a server that refuses every stream is not asked for ever")
   func endlessRefusal() async throws {
     let count = Counter()

@@ -18,10 +18,10 @@ enum RawFrame {
   }
 
   /// A HEADERS frame of a POST request, encoded without HPACK's tables.
-  static func request(_ stream: UInt32, end: Bool = false) -> [UInt8] {
+  static func request(_ stream: UInt32, end: Bool = false, contentLength: Int? = nil) -> [UInt8] {
     func text(_ text: String) -> [UInt8] { [UInt8(text.utf8.count)] + Array(text.utf8) }
     let block: [UInt8] = [0x83, 0x87, 0x01] + text("localhost") + [0x04] + text("/a.B/C")
-    return frame(1, end ? 5 : 4, stream, block)
+    return frame(1, end ? 5 : 4, stream, block + (contentLength.map { [0x0f, 0x0d] + text("\($0)") } ?? []))
   }
 
   static func reset(_ stream: UInt32) -> [UInt8] { frame(3, 0, stream, [0, 0, 0, 8]) }
@@ -80,6 +80,38 @@ struct HTTP2AbuseTests {
   func slowResets() {
     let frames = (0..<3000).map(RawFrame.requestAndReset)
     #expect(goAway(server(), frames, interval: 10_000_000).isEmpty)
+  }
+
+  @Test("gives up on a peer that has its streams reset by sending more than their content-length")
+  func provokedResets() {
+    let frames = (0..<3000).map { number in
+      let stream = UInt32(2 * number + 1)
+      return RawFrame.request(stream, contentLength: 1) + RawFrame.frame(0, 0, stream, [0, 0])
+    }
+    #expect(goAway(server(), frames) == [Self.calm])
+  }
+
+  @Test("does not receive other frames into a message after content that nghttp2 has skipped")
+  func skippedContent() {
+    let server = server()
+    let startOfMessage: [UInt8] = [0, 0, 0x10, 0, 0, 1, 2, 3, 4, 5]
+    server.input(
+      RawFrame.request(1, contentLength: 10) + RawFrame.frame(0, 0, 1, startOfMessage)
+        + RawFrame.frame(0, 0, 1, Array(repeating: 0, count: 8192)))
+    // A reset among them would free the memory that they are being parsed from.
+    #expect(server.session.placeForData == nil)
+    server.session.close("the test is over")
+  }
+
+  @Test("gives up on a peer that resets its calls slowly and never reads their responses")
+  func unreadResponses() {
+    let server = server()
+    server.onRequest = { stream, _ in stream.send(headers: .answer) }
+    let survived = (0..<20_000).prefix {
+      server.input(RawFrame.requestAndReset($0), at: Instant(Int64($0) * 10_000_000))
+    }
+    #expect((1000..<10_000).contains(survived.count))
+    server.session.close("the test is over")
   }
 
   @Test("bears a ping with each response and a reset after it, as some clients send them")

@@ -28,7 +28,7 @@ final class ChannelCore {
   /// Connections that only finish their existing calls.
   private var draining: [HTTP2Connection] = []
   private var pauseTimer: LoopTimer?
-  private var deadlineTimer: LoopTimer?
+  private var deadlineTimer: (at: Instant, timer: LoopTimer)?
 
   private var waiting = WaitingCalls()
   private var isPumpScheduled = false
@@ -103,17 +103,20 @@ final class ChannelCore {
       call.timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak call] in call?.deadlinePassed() }
       return
     }
-    if deadlineTimer == nil { scheduleDeadlines() }
+    scheduleDeadlines()
   }
 
+  /// A timer outlives the call that it was set for, so it can be too late for a newer one.
   private func scheduleDeadlines() {
-    guard let next = deadlines.next else { return }
-    deadlineTimer = loop.schedule(after: max(next - loop.now, .zero)) { [weak self] in
+    guard let next = deadlines.next, next < deadlineTimer?.at ?? Instant(.max) else { return }
+    deadlineTimer?.timer.cancel()
+    let timer = loop.schedule(after: max(next - loop.now, .zero)) { [weak self] in
       guard let self else { return }
       deadlineTimer = nil
       while let call = deadlines.popPassed(at: loop.now) { call.deadlinePassed() }
-      if deadlineTimer == nil { scheduleDeadlines() }
+      scheduleDeadlines()
     }
+    deadlineTimer = (next, timer)
   }
 
   /// Removes a call that has ended.

@@ -18,6 +18,8 @@ final class HTTP2Session {
   /// soon as a peer exceeds the acknowledged limit, so it is configured with a higher limit than the peer.
   private static let streamsOverMax = 1000
   private static let streamsOfNodesMax = 100_000
+  /// How many frames other than DATA a stream can have queued: headers, a window update and a reset.
+  private static let framesPerStream = 3
 
   /// The minimum size for receiving data directly into its message. Below this, copying is cheaper.
   private static let placedBytesMin = 4 << 10
@@ -50,6 +52,11 @@ final class HTTP2Session {
   private var guardian: AbuseGuard
   /// The stream of the DATA frame being received, and the number of bytes still missing.
   private var incomingData: (id: Int32, left: Int) = (0, 0)
+  /// Where the content that nghttp2 has passed on last ends, within the bytes being received.
+  private var dataEnd: UnsafeRawPointer?
+  /// True if the last byte received was content that nghttp2 has passed on. It skips the content of a stream that it has
+  /// reset without a word, and `incomingData` is wrong from then on.
+  private var isWithinData = false
   private var now = Instant(0)
   private var isTerminated = false
 
@@ -86,16 +93,24 @@ final class HTTP2Session {
     if !answered.isEmpty { stopLateSenders() }
     let base = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self)
     let result = nghttp2_session_mem_recv(nghttp2, base, bytes.count)
+    isWithinData = dataEnd.take().map { $0 == bytes.baseAddress?.advanced(by: bytes.count) } ?? false
     if result < 0 {
       let code: HTTP2ErrorCode = result == Int(NGHTTP2_ERR_FLOODED.rawValue) ? .enhanceYourCalm : .protocolError
       terminate(code, String(cString: nghttp2_strerror(Int32(result))))
+    }
+    // The frames of a stream that the peer has reset stay queued until their turn, but no longer count towards its limit.
+    if role == .server,
+      nghttp2_session_get_outbound_queue_size(nghttp2) > Self.framesPerStream
+        * (limits.streamsMax + Self.streamsOverMax)
+    {
+      terminate(.enhanceYourCalm, "too many responses that it does not read")
     }
     return !isTerminated
   }
 
   /// Where to put the next bytes, if they all belong to the middle of one large message.
   var placeForData: UnsafeMutableRawBufferPointer? {
-    guard incomingData.left >= Self.placedBytesMin,
+    guard isWithinData, incomingData.left >= Self.placedBytesMin,
       let place = stream(incomingData.id)?.placeForData(atMost: incomingData.left), place.count >= Self.placedBytesMin
     else { return nil }
     return place
@@ -376,6 +391,7 @@ extension HTTP2Session {
 
   func dataReceived(_ stream: HTTP2Stream?, _ bytes: UnsafeRawBufferPointer) {
     incomingData.left -= bytes.count
+    dataEnd = bytes.baseAddress?.advanced(by: bytes.count)
     nghttp2_session_consume_connection(nghttp2, bytes.count)
     stream?.dataReceived(bytes)
   }
@@ -415,6 +431,12 @@ extension HTTP2Session {
       if UInt32(header.type) == NGHTTP2_HEADERS.rawValue { stream(header.stream_id)?.isRequestSent = true }
     case .server:
       if [NGHTTP2_HEADERS.rawValue, NGHTTP2_DATA.rawValue].contains(UInt32(header.type)) { guardian.refill(.ping) }
+      // nghttp2 reports no invalid frame if it is the `content-length` that is violated.
+      if UInt32(header.type) == NGHTTP2_RST_STREAM.rawValue,
+        frame.pointee.rst_stream.error_code == HTTP2ErrorCode.protocolError.rawValue
+      {
+        count(.reset, "invalid requests")
+      }
       let isEnd = header.flags & UInt8(NGHTTP2_FLAG_END_STREAM.rawValue) != 0
       guard isEnd, let stream = stream(header.stream_id), !stream.isRemoteEnded else { return }
       stream.answerSent()

@@ -71,6 +71,16 @@ final class MessageMemory: Sendable {
     MemoryBudget.received.add(bytes)
   }
 
+  /// A copy of `message` that is charged to the budget; nil if there is no room for it. Small messages are not counted.
+  func chargedCopy(of message: ByteSlice) -> ByteSlice? {
+    guard message.count >= Self.pooledBytesMin else { return message }
+    guard MemoryBudget.received.hasRoom(for: message.count) else { return nil }
+    let copy = storage(for: message.count)
+    message.withUnsafeBytes { UnsafeMutableRawBufferPointer(start: copy.base, count: $0.count).copyMemory(from: $0) }
+    charge(copy, message.count)
+    return ByteSlice(copy, count: message.count)
+  }
+
   private func take(_ size: Int) -> UnsafeMutableRawPointer {
     let reused = idle.withLock { state -> SendablePointer? in
       guard let base = state.idle.lists[size].popLast() else { return nil }

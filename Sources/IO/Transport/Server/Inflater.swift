@@ -6,18 +6,8 @@ import Runtime
 ///
 /// Four kilobytes can expand to 4 MiB. Messages are opened one at a time, so that those that wait stay small.
 final class Inflater {
-  /// A message, and who waits for it.
-  struct Job {
-    let message: ByteSlice
-    let bytesMax: Int
-    /// False once the call has ended.
-    let isWanted: () -> Bool
-    let completion: (Result<ByteSlice, Status>) -> Void
-  }
-
   private let loop: EventLoop
-  /// The first one is being opened.
-  private var jobs: [Job] = []
+  private let turns = Turns(atOnce: 1)
 
   init(_ loop: EventLoop) { self.loop = loop }
 
@@ -30,21 +20,19 @@ final class Inflater {
     }
   }
 
-  /// Decompresses a message on another thread.
-  func append(_ job: Job) {
-    jobs.append(job)
-    if jobs.count == 1 { beginNext() }
-  }
-
-  private func beginNext() {
-    jobs.removeFirst(jobs.prefix { !$0.isWanted() }.count)
-    guard let job = jobs.first else { return }
-    besideLoop(loop) { [message = job.message, bytesMax = job.bytesMax] in
-      Result { () throws(Status) in try GzipCodec.decompress(message, bytesMax: bytesMax) }
-    } completion: { [self] result in
-      jobs.removeFirst()
-      beginNext()
-      if job.isWanted() { job.completion(result) }
+  /// Decompresses a message on another thread. Does not call `completion` once the result is no longer wanted.
+  func inTurn(
+    _ message: ByteSlice, bytesMax: Int, isWanted: @escaping () -> Bool,
+    completion: @escaping (Result<ByteSlice, Status>) -> Void
+  ) {
+    turns.add { [loop] done in
+      guard isWanted() else { return done() }
+      besideLoop(loop) {
+        Result { () throws(Status) in try GzipCodec.decompress(message, bytesMax: bytesMax) }
+      } completion: { result in
+        done()
+        if isWanted() { completion(result) }
+      }
     }
   }
 }

@@ -283,19 +283,26 @@ extension ServerCall: HTTP2StreamHandler {
     guard requestsAreGzip else {
       throw Status(.internal, "a message is marked as compressed, but the call has no grpc-encoding")
     }
-    if let plain = try Inflater.quickly(message, bytesMax: stream.messageBytesMax) { return take(plain) }
+    if let plain = try Inflater.quickly(message, bytesMax: stream.messageBytesMax) { return takeInflated(plain) }
     stream.hold()
-    connection.server.inflater.append(
-      Inflater.Job(
-        message: message, bytesMax: stream.messageBytesMax,
-        isWanted: { [self, generation] in self.generation == generation && !isAnswered },
-        completion: { [self] in decompressed($0) }))
+    connection.server.inflater.inTurn(
+      message, bytesMax: stream.messageBytesMax,
+      isWanted: { [self, generation] in self.generation == generation && !isAnswered },
+      completion: { [self] in decompressed($0) })
+  }
+
+  /// A request can be held for as long as its caller likes, so what it has grown to counts towards the budget.
+  private func takeInflated(_ plain: ByteSlice) {
+    guard let charged = MessageMemory.shared.chargedCopy(of: plain) else {
+      return messageRefused(.overBudget(announced: plain.count))
+    }
+    take(charged)
   }
 
   private func decompressed(_ result: Result<ByteSlice, Status>) {
     let current = generation
     switch result {
-    case .success(let plain): take(plain)
+    case .success(let plain): takeInflated(plain)
     case .failure(let status): abort(status, .failed(status))
     }
     if generation == current { stream.release() }

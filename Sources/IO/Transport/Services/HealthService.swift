@@ -96,7 +96,8 @@ public final class HealthService: Sendable {
       }
       guard let id else { return statuses.finish() }
       statuses.onTermination = { [weak self] _ in
-        self?.state.withLock { $0.watchers[id] = nil }
+        // Not here: a cancellation holds its task's lock, for which a `yield` may be waiting that holds `state`.
+        Task { self?.state.withLock { $0.watchers[id] = nil } }
       }
     }
   }

@@ -1,0 +1,37 @@
+import Runtime
+import Testing
+
+@Suite("Jobs that take turns")
+struct TurnsTests {
+  @Test("only so many run at once, and the others follow in order")
+  func order() {
+    let turns = Turns(atOnce: 2)
+    var (begun, ends): ([Int], [() -> Void]) = ([], [])
+    for number in 0..<4 {
+      turns.add { done in
+        begun.append(number)
+        ends.append(done)
+      }
+    }
+    #expect(begun == [0, 1])
+    ends[1]()
+    #expect(begun == [0, 1, 2])
+    ends[0]()
+    #expect(begun == [0, 1, 2, 3])
+  }
+
+  @Test("a long row of jobs that end at once does not overflow the stack")
+  func longRow() {
+    let turns = Turns(atOnce: 1)
+    var (first, count) = ({}, 0)
+    turns.add { first = $0 }
+    for _ in 0..<200_000 {
+      turns.add { done in
+        count += 1
+        done()
+      }
+    }
+    first()
+    #expect(count == 200_000)
+  }
+}
