@@ -99,6 +99,17 @@ struct MoveTests {
     #expect(try state(cluster, 1).adding == ids(3))
   }
 
+  @Test("moves do not all begin while their partitions have no leader")
+  func manyLeaderless() throws {
+    var policy = quiet()
+    policy.movesAtOnceMax = 1
+    var cluster = try Cluster(brokers: 2, policy: policy)
+    try cluster.create("orders", assignments: [[1], [1], [1], [1]])
+    for index: Int32 in 0..<4 { try move(&cluster, index, to: ids(2)) }
+    try cluster.pass(.seconds(20), alive: [2])
+    #expect(try cluster.partitions("orders").count { !$0.adding.isEmpty } == 1)
+  }
+
   @Test("with fewer replicas, those on drained brokers go first, and then those that share a rack")
   func leastNeeded() throws {
     var cluster = Cluster(policy: quiet())

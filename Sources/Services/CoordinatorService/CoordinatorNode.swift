@@ -104,6 +104,10 @@ public final class CoordinatorNode: NodeService {
       rack: environment.configuration[NodeKeys.rack], version: NodeProcess.version,
       registeredAt: wallClock())
     let cluster = environment.name.cluster
+    if let other = environment.view.image.cluster?.name, other != cluster {
+      throw Refusal(
+        .clusterMismatch, "the data folder belongs to the cluster \"\(other)\", but this node to \"\(cluster)\"")
+    }
     let mark = RecoveryMark(in: environment.configuration.value(Keys.data))
     host.execute { [isMarked = mark.isPresent, logger = environment.logger] host in
       host.onRecoveryBegun = { mark.remove(logger) }
@@ -113,12 +117,7 @@ public final class CoordinatorNode: NodeService {
     let recovery = BackupRecovery(
       metadata: requests, logEnds: logEnds, view: environment.view, logger: environment.logger)
     tasks.withLock { $0 = [Task { try? await recovery.resolveDoubts() }] }
-    let image = try await environment.view.image(after: .zero)
-    guard image.cluster?.name == cluster else {
-      throw Refusal(
-        .clusterMismatch,
-        "the data folder belongs to the cluster \"\(image.cluster?.name ?? "")\", but this node to \"\(cluster)\"")
-    }
+    _ = try await environment.view.image(after: .zero)
     environment.health.setAll(serving: true)
   }
 

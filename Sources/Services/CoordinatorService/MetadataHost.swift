@@ -228,9 +228,9 @@ struct CommittedTail {
   mutating func append(_ encoded: [[UInt8]], at offset: MetadataOffset) {
     precondition(offset == start + Int64(records.count), "committed records must come in order")
     records += encoded
-    // Trim in large steps, so that records are rarely moved.
+    // Trim in large steps, so that records are rarely moved. Nodes that are up to date need all of the new ones.
     guard records.count >= 2 * Self.keep else { return }
-    let surplus = records.count - Self.keep
+    let surplus = records.count - max(Self.keep, encoded.count)
     records.removeFirst(surplus)
     start = start + Int64(surplus)
   }

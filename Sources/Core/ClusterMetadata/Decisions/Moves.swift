@@ -58,7 +58,10 @@ extension Draft {
     let usable = usableBrokers
     var placement: Placement?
     for place in candidates {
-      guard let state = image.partition(place), !state.adding.isEmpty || room > 0 else { continue }
+      // Without a leader it would not count, and so all such moves would begin.
+      guard let state = image.partition(place), !state.adding.isEmpty || room > 0 && state.leader != nil else {
+        continue
+      }
       let missing = state.target.filter { !state.hasReplica(on: $0) }
       guard missing.allSatisfy({ id in usable.contains { $0.id == id } }) else { continue }
       var places = placement ?? Placement(brokers: usable.map(counts.load))

@@ -445,7 +445,7 @@ extension NewswireV1 {
     public var kind: NewswireV1.ElectionKind = .init(rawValue: 0)
     /// Only validate; change nothing.
     public var validateOnly: Bool = false
-    /// Makes the call safe to retry; see the service.
+    /// Not needed: a second election changes nothing. Its answer does not tell what an unclean first one has lost.
     public var requestID: String = ""
 
     /// The message with every field at its default.
@@ -467,7 +467,8 @@ extension NewswireV1 {
 
   /// The results.
   public struct ElectLeadersResponse: Message {
-    /// One for each partition of the request, in the same order; if it named none, one for each partition that changed.
+    /// One for each partition of the request, in the same order. If it named none: the first 10,000 partitions that
+    /// changed, and then the first 1,000 that could not.
     public var partitions: [NewswireV1.ElectedLeader] = []
 
     /// The message with every field at its default.

@@ -6,6 +6,7 @@ internal import Node
 /// The calls of `newswire.v1.Coordinator` for the leaders and replicas of partitions.
 extension AdminCalls {
   private static let partitionsMax = 10_000
+  private static let refusalsMax = 1000
 
   // MARK: Leaders
 
@@ -22,7 +23,10 @@ extension AdminCalls {
       let outcomes = try await metadata.electLeaders(
         ElectLeaders(partitions: nil, validateOnly: request.validateOnly))
       await settle(request.validateOnly)
-      return API.ElectLeadersResponse(partitions: outcomes.map { elected($0, in: view.image) })
+      // All of them may not fit into a message.
+      let changed = outcomes.filter { (try? $0.leader.get()) != nil }.prefix(Self.partitionsMax)
+      let refused = outcomes.filter { (try? $0.leader.get()) == nil }.prefix(Self.refusalsMax)
+      return API.ElectLeadersResponse(partitions: (changed + refused).map { elected($0, in: view.image) })
     }
     let image = view.image
     let results = try await each(

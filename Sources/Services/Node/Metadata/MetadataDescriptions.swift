@@ -98,9 +98,14 @@ extension MetadataImage {
       replicationFactor: Int32(topic.partitions.first?.replicationFactor ?? 0), configs: topic.overrides)
   }
 
+  /// True if the replica's broker or disk is out of service.
+  func isOffline(_ replica: ReplicaPlace) -> Bool {
+    broker(replica.broker)?.availability(of: replica.folder) ?? .fenced == .fenced
+  }
+
   private func description(of state: PartitionState, at index: Int32) -> NewswireV1.PartitionDescription {
     let replicas = state.replicas.map(\.broker)
-    let offline = state.replicas.filter { [nil, .fenced].contains(broker($0.broker)?.availability(of: $0.folder)) }
+    let offline = state.replicas.filter(isOffline)
     return NewswireV1.PartitionDescription(
       partition: index, leaderID: state.leader?.rawValue,
       leaderEpoch: state.leaderEpoch.rawValue, partitionEpoch: state.epoch.rawValue,

@@ -16,7 +16,7 @@ struct ToldMetadata {
 
   /// Everything received so far, including what may not be seen yet.
   private(set) var image: MetadataImage
-  private var snapshot: [MetadataRecord]?
+  private var snapshot: [MetadataRecord] = []
   /// The next offset at which the image is consistent and may be seen.
   private var goal: MetadataOffset?
 
@@ -37,10 +37,11 @@ struct ToldMetadata {
 
   /// Adds a part of a snapshot. Returns the image once the snapshot is complete.
   mutating func take(snapshot records: [MetadataRecord], _ part: Part, endOffset: MetadataOffset) -> MetadataImage? {
-    let whole = (part.isFirst ? [] : snapshot ?? []) + records
-    snapshot = part.isLast ? nil : whole
+    if part.isFirst { snapshot = [] }
+    snapshot += records
     guard part.isLast else { return nil }
-    image = MetadataImage(snapshot: whole, endOffset: endOffset)
+    image = MetadataImage(snapshot: snapshot, endOffset: endOffset)
+    snapshot = []
     goal = nil
     return image
   }

@@ -5,12 +5,15 @@ internal import Model
 /// Tracks what a `WatchTopics` caller has been told, to send only changes.
 struct TopicWatch {
   private typealias API = NewswireV1
-  /// The maximum number of topics per message, to stay far below the message size limit.
+  /// The maximum numbers of topics and partitions per message, to stay far below the message size limit.
   private static let topicsPerAnswer = 200
+  private static let partitionsPerAnswer = 20_000
 
   private let request: NewswireV1.WatchTopicsRequest
   private let listener: String
   private var told: [TopicID: Topic] = [:]
+  /// The metadata of the last news.
+  private var before = MetadataImage()
   private var missing: Set<NewswireV1.TopicReference> = []
   private var nodes: [NewswireV1.Node] = []
 
@@ -22,7 +25,9 @@ struct TopicWatch {
   /// The messages that update the watcher to `image`. The last one of the first update completes the initial picture.
   mutating func news(in image: MetadataImage, isFirst: Bool) -> [NewswireV1.WatchTopicsResponse] {
     let (wanted, unknown) = wantedTopics(in: image)
-    let changed = wanted.filter { told[$0.id] != $0 }
+    let haveBrokersChanged = image.brokers != before.brokers
+    let changed = wanted.filter { told[$0.id] != $0 || haveBrokersChanged && hasOtherOfflineReplicas($0, in: image) }
+    before = image
     let present = Set(wanted.map(\.id))
     let gone = told.values.filter { !present.contains($0.id) }.sorted { $0.name < $1.name }
     let newlyUnknown = unknown.filter { !missing.contains($0) }
@@ -36,11 +41,7 @@ struct TopicWatch {
     nodes = nodesNow
     guard isFirst || nodesChanged || !descriptions.isEmpty || !gone.isEmpty else { return [] }
 
-    var answers = stride(from: 0, to: descriptions.count, by: Self.topicsPerAnswer).map { start in
-      API.WatchTopicsResponse(
-        topics: Array(descriptions[start..<min(start + Self.topicsPerAnswer, descriptions.count)]))
-    }
-    if answers.isEmpty { answers = [API.WatchTopicsResponse()] }
+    var answers = Self.answers(with: descriptions)
     answers[0].nodes = isFirst || nodesChanged ? nodesNow : []
     answers[0].clusterID = image.cluster?.id.description ?? ""
     let last = answers.count - 1
@@ -51,6 +52,24 @@ struct TopicWatch {
       answers[index].recoveryEpoch = image.recoveryEpoch.rawValue
     }
     return answers
+  }
+
+  private func hasOtherOfflineReplicas(_ topic: Topic, in image: MetadataImage) -> Bool {
+    topic.partitions.contains { $0.replicas.contains { image.isOffline($0) != before.isOffline($0) } }
+  }
+
+  /// Divides the descriptions among as few messages as possible, at least one.
+  private static func answers(with descriptions: [NewswireV1.TopicDescription]) -> [NewswireV1.WatchTopicsResponse] {
+    var (full, last, partitionCount) = ([API.WatchTopicsResponse](), API.WatchTopicsResponse(), 0)
+    for topic in descriptions {
+      partitionCount += topic.partitions.count
+      if last.topics.count == topicsPerAnswer || partitionCount > partitionsPerAnswer && !last.topics.isEmpty {
+        full.append(last)
+        (last, partitionCount) = (API.WatchTopicsResponse(), topic.partitions.count)
+      }
+      last.topics.append(topic)
+    }
+    return full + [last]
   }
 
   private func wantedTopics(in image: MetadataImage) -> (found: [Topic], unknown: [NewswireV1.TopicReference]) {

@@ -1,0 +1,51 @@
+import ClusterMetadata
+import Messages
+import Model
+import Testing
+
+@testable import Node
+
+@Suite("What a watcher of topics is told")
+struct TopicWatchTests {
+  private var image = MetadataImage()
+  private var watch = TopicWatch(request: .init(), listener: "")
+
+  private mutating func apply(_ record: MetadataRecord) { image.apply(record, at: image.endOffset) }
+
+  private mutating func create(_ number: UInt64, partitions: Int32, on broker: Int32) throws {
+    let id = UUID128(high: 1, low: number)
+    apply(.topicCreated(id, try TopicName("topic-\(number)"), overrides: [:]))
+    let state = PartitionState(
+      replicas: [ReplicaPlace(broker: BrokerID(broker), folder: nil)], isr: [], leader: nil, leaderEpoch: .zero,
+      epoch: PartitionEpoch(0))
+    for index in 0..<partitions {
+      apply(.partitionCreated(TopicPartition(topic: id, partition: PartitionIndex(index)), state))
+    }
+  }
+
+  @Test("large topics are divided among messages, and the last one completes the picture")
+  mutating func large() throws {
+    for number: UInt64 in 0..<3 { try create(number, partitions: 8000, on: 1) }
+    let answers = watch.news(in: image, isFirst: true)
+    #expect(answers.map(\.topics.count) == [2, 1])
+    #expect(answers.map(\.complete) == [false, true])
+  }
+
+  @Test("a replica that goes offline or comes back is news, even if its partition has not changed")
+  mutating func offline() throws {
+    let registration = BrokerRegistration(
+      id: BrokerID(1), epoch: BrokerEpoch(1), incarnation: UUID128(high: 2, low: 2), listeners: [], rack: nil,
+      folders: [],
+      version: "")
+    apply(.brokerRegistered(registration))
+    try create(1, partitions: 1, on: 1)
+    try create(2, partitions: 1, on: 2)
+    _ = watch.news(in: image, isFirst: true)
+    for (availability, offline) in [(BrokerAvailability.active, []), (.fenced, [Int32(1)])] {
+      apply(.brokerAvailabilityChanged(BrokerID(1), availability))
+      let topics = watch.news(in: image, isFirst: false).flatMap(\.topics)
+      #expect(topics.map(\.topic) == ["topic-1"])
+      #expect(topics.first?.partitions.first?.offlineReplicas == offline)
+    }
+  }
+}
