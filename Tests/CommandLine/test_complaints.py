@@ -159,3 +159,17 @@ def test_a_reader_that_goes_away_is_no_failure(cluster, topic):
         check=False,
     )
     assert (ended.returncode, ended.stderr) == (0, b"")
+
+
+def test_a_failure_counts_although_nobody_reads_the_output(begin, topic):
+    reading, writing = os.pipe()
+    os.close(reading)
+    command = begin("topics", "delete", "--dry-run", topic, "nothing-like-it", stdout=writing)
+    os.close(writing)
+    assert command.wait(30) == 1 and b"nothing-like-it" in command.stderr.read()
+
+
+def test_input_that_could_only_be_taken_by_changing_it(newswire, topic):
+    misspelt = '{"value":"x","headers":[{"key":"h","vaule":"v"}]}\n'
+    complains(newswire("produce", topic, "--format", "json", stdin=misspelt), 1, "no other members")
+    complains(newswire("produce", topic, "-H", os.fsdecode(b"h=\xff"), stdin="a\n"), 2, "argument 4 is not UTF-8")

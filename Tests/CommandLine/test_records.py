@@ -10,6 +10,8 @@ import sys
 import termios
 import time
 
+import pytest
+
 from Harness.cluster import until
 
 
@@ -276,3 +278,39 @@ def test_a_missing_topic_is_noticed_without_any_input(newswire, topic):
     assert newswire("produce", topic)[0] == 0
     status, _, complaint = newswire("produce", "no-such-topic")
     assert status == 1 and "no-such-topic" in complaint
+
+
+def first_offsets(newswire, topic):
+    described = json.loads(newswire("partitions", "describe", topic, "--output", "json")[1])
+    return [partition["first_offset"] for partition in described["partitions"]]
+
+
+def test_records_are_deleted_before_an_offset_a_time_or_the_end(newswire, topic):
+    lines = "".join(json.dumps({"value": str(day), "timestamp_ms": int(time.time() - day * 86400) * 1000}) + "\n" for day in range(5, -1, -1))
+    for partition in (0, 1):
+        assert newswire("produce", topic, "--partition", partition, "--format", "json", stdin=lines)[0] == 0
+
+    def delete(*arguments):
+        status, output, complaint = newswire("partitions", "delete-records", *arguments, "--output", "json")
+        return [partition["first_offset"] for partition in json.loads(output)] if status == 0 else complaint
+
+    assert delete(topic, "--before", "end", "--dry-run") == [6, 6, 0]
+    assert "ends at offset 0, before 2; nothing was deleted" in delete(topic, "--before", 2)
+    assert "has partitions 0 to 2, not 3" in delete(topic + ":0,3", "--before", 2)
+    assert "with --before" in delete(topic)
+    assert first_offsets(newswire, topic) == [0, 0, 0]
+    assert delete(topic + ":0", "--before", 4) == [4]
+    assert delete(topic, "--before", "60h") == [4, 3, 0] == first_offsets(newswire, topic)
+    assert sorted(everything(newswire, topic).split()) == ["0", "0", "1", "1", "2"]
+    assert delete(topic, "--before", "end") == [6, 6, 0]
+
+
+@pytest.mark.parametrize("is_group", [False, True], ids=["alone", "in a group"])
+def test_reading_to_the_end_fails_if_the_topic_is_replaced_meanwhile(cluster, newswire, begin, topic, is_group):
+    assert newswire("produce", topic, stdin=("x" * 999 + "\n") * 100_000)[0] == 0
+    reader = begin("consume", topic, "--until-end", *(["--group", topic] if is_group else []))
+    assert reader.stdout.read(1) == b"x"
+    assert newswire("topics", "delete", topic)[0] == 0
+    cluster.create_topic(topic, partitions=3)
+    complaint = reader.communicate(timeout=30)[1].decode()
+    assert reader.returncode == 1 and "UNKNOWN_TOPIC" in complaint, complaint

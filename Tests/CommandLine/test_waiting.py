@@ -5,7 +5,7 @@ import signal
 
 import pytest
 
-from Harness.cluster import suspend, until
+from Harness.cluster import Cluster, suspend, until
 
 
 @pytest.fixture
@@ -53,3 +53,23 @@ def test_a_broker_whose_replicas_can_go_nowhere(newswire, topic):
     status, output, complaint = newswire("brokers", "drain", 1, "--wait", seconds=60)
     assert status == 1 and "no other broker can take them" in complaint
     assert newswire("brokers", "drain", 1, "--cancel")[0] == 0
+
+
+def test_a_wait_for_a_drain_ends_when_the_drain_is_cancelled(newswire, begin, topic):
+    waiting = begin("brokers", "drain", 1, "--wait")
+    until("the drain", lambda: "draining" in newswire("brokers")[1])
+    assert newswire("brokers", "drain", 1, "--cancel")[0] == 0
+    assert waiting.wait(30) == 1 and b"has been cancelled" in waiting.stderr.read()
+    assert "draining" not in newswire("brokers")[1]
+
+
+def test_a_broker_that_hangs_is_named_and_waited_for_only_once(tmp_path):
+    with Cluster(tmp_path, "--brokers", "3", environment={"NEWSWIRE_BROKERS_LEASE": "60s"}) as three:
+        three.create_topic("wide", partitions=20, replication_factor=3)
+        suspend(three.pid("broker-3"))
+        try:
+            described, verified = [three.run("partitions", command, "wide", seconds=60) for command in ("describe", "verify")]
+        finally:
+            os.kill(three.pid("broker-3"), signal.SIGCONT)
+    assert described.stdout.count(b"broker 3: does not answer") == 20
+    assert verified.returncode == 1 and verified.stdout.count(b"not compared: unreachable") == 20

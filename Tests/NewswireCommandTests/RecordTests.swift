@@ -121,7 +121,7 @@ struct RecordTests {
     "what is not a time is not read as one",
     arguments: [
       "", "2026", "2026-13-01", "2026-07-01T", "2026-07-01T25:00", "2026-07-01T12:00:00+15:00", "2026-07-01T12:00+2",
-      "2026-7-1",
+      "2026-7-1", "2026-02-29", "2026-11-31T12:00",
     ])
   func noTimes(text: String) {
     #expect(TimestampText.milliseconds(text) == nil)

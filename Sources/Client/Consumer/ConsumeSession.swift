@@ -167,6 +167,9 @@ final class ConsumeSession {
     guard !outlivesTopics, let topic = link.cache.topics[name],
       topicIDs.updateValue(topic.id, forKey: name) ?? topic.id != topic.id
     else { return }
+    if untilEnd, plan.hasRead(name) {
+      return queue.finish(NewswireError(.unknownTopic, "topic \(name) was deleted before it had been read to its end"))
+    }
     let missing = plan.topicReplaced(name, partitionCount: topic.partitions.count)
     if let read = whole[name] { whole[name] = min(read, topic.partitions.count) }
     guard let first = missing.first else { return }

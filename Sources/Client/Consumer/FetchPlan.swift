@@ -162,6 +162,9 @@ struct FetchPlan {
     return all.filter { Int($0.partition) >= partitionCount }
   }
 
+  /// True if records of the topic have been read.
+  func hasRead(_ topic: String) -> Bool { entries.contains { $0.key.topic == topic && $0.value.leaderEpoch != nil } }
+
   private mutating func isUnknownForGood(_ partition: TopicPartition, _ now: Instant) -> Bool {
     let since = entries[partition]!.unknownSince ?? now
     entries[partition]!.unknownSince = since

@@ -64,7 +64,11 @@ enum BrokerCommands {
       if left.replicasLeft > left.replicasStuck { lastMoving = monotonicNow() }
       guard monotonicNow() - lastMoving < patience else { return left }
       try await Task.sleep(for: pause)
-      left = try await client.admin.drainBroker(broker)
+      // Asking to drain it again would undo what somebody else has cancelled.
+      left = try await client.admin.drainBroker(broker, validateOnly: true)
+      if try await client.admin.brokers().contains(where: { $0.id == broker && $0.state == .active }) {
+        throw CommandError("draining broker \(broker) has been cancelled; it holds \(left.replicasLeft) replicas")
+      }
     }
     return left
   }

@@ -120,7 +120,7 @@ enum MoveCommands {
 
   private static func text(_ elected: ElectedLeader, _ isUnclean: Bool, _ isDry: Bool) -> String {
     let broker = "\(elected.partition): broker \(elected.leader)"
-    if isUnclean, elected.logEndOffset == nil { return "\(broker) leads already; nothing is lost\n" }
+    if isUnclean, elected.logEndOffset == nil { return "\(broker) leads already\n" }
     let leads = "\(broker) \(isDry ? "would lead" : "leads")"
     guard let end = elected.logEndOffset else { return leads + "\n" }
     let others = elected.passedOver.isEmpty ? "any replica" : numbersText(elected.passedOver)

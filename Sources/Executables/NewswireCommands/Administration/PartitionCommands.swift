@@ -9,10 +9,12 @@ enum PartitionCommands {
     "unhealthy", help: "only partitions without a leader or with replicas out of sync")
 
   static let command = Command(
-    "partitions", summary: "show partitions, move them and elect leaders",
+    "partitions", summary: "show, verify and move partitions, delete old records, elect leaders",
     options: ConnectionOptions.all,
     examples: [.init("list partitions that need attention", "newswire partitions list --unhealthy")],
-    subcommands: [list, describe, VerifyCommand.command, MoveCommands.reassign, MoveCommands.elect])
+    subcommands: [
+      list, describe, VerifyCommand.command, DeleteRecordsCommand.command, MoveCommands.reassign, MoveCommands.elect,
+    ])
 
   private static let list = Command(
     "list", summary: "list partitions", arguments: [topics], options: [unhealthy, CommonOptions.output],
@@ -40,8 +42,7 @@ enum PartitionCommands {
     action: inCluster { client, arguments in
       let name = arguments.value(CommonOptions.topic)
       let topics = try await client.admin.describeTopics([name])
-      var logs: [Int32: [Int32: LogDescription]] = [:]
-      for topic in topics { logs = await Self.logs(of: topic, client) }
+      let (logs, silent) = await Self.logs(of: name, on: Set(topics.flatMap(\.partitions).flatMap(\.replicas)), client)
       let isCompacted = logs.values.contains { $0.values.contains { $0.compaction != nil } }
       var columns: [(title: String, alignment: Table.Alignment)] = [
         ("PARTITION", .right), ("LEADER", .right), ("EPOCH", .right), ("FIRST OFFSET", .right), ("END OFFSET", .right),
@@ -57,7 +58,8 @@ enum PartitionCommands {
         let first = leading?.logStartOffset
         let end = leading?.highWatermark
         let count = leading.map { $0.highWatermark - $0.logStartOffset }
-        let problems = replicas.compactMapValues(\.problem)
+        var problems = replicas.compactMapValues(\.problem)
+        for broker in silent where !partition.offlineReplicas.contains(broker) { problems[broker] = "does not answer" }
         let row = [
           "\(partition.partition)", shown(partition.leader), "\(partition.leaderEpoch)", shown(first), shown(end),
           shown(count), numbersText(partition.replicas), numbersText(partition.inSyncReplicas),
@@ -134,17 +136,17 @@ enum PartitionCommands {
     return words.isEmpty ? "ok" : words.joined(separator: "; ")
   }
 
-  /// The brokers' descriptions of a topic's replicas, by partition and broker.
+  /// The brokers' descriptions of a topic's replicas, by partition and broker, and the brokers that gave none.
   private static func logs(
-    of topic: TopicDescription, _ client: NewswireClient
-  ) async -> [Int32: [Int32: LogDescription]] {
-    var logs: [Int32: [Int32: LogDescription]] = [:]
-    for broker in Set(topic.partitions.flatMap(\.replicas)).sorted() {
-      // A broker that does not answer is already shown as offline, or soon will be.
-      let held = try? await client.admin.describeLogs(broker: broker, topics: [topic.name], timeout: .seconds(3))
+    of topic: String, on brokers: Set<Int32>, _ client: NewswireClient
+  ) async -> (logs: [Int32: [Int32: LogDescription]], silent: [Int32]) {
+    var (logs, silent): ([Int32: [Int32: LogDescription]], [Int32]) = ([:], [])
+    for broker in brokers.sorted() {
+      let held = try? await client.admin.describeLogs(broker: broker, topics: [topic], timeout: .seconds(3))
+      if held == nil { silent.append(broker) }
       for log in held?.logs ?? [] { logs[log.partition.partition, default: [:]][broker] = log }
     }
-    return logs
+    return (logs, silent)
   }
 }
 

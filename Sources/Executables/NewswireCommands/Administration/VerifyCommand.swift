@@ -3,10 +3,14 @@ internal import NewswireClient
 
 /// `newswire partitions verify`: checks that all replicas are identical.
 enum VerifyCommand {
+  private typealias Findings = [Int32: ReplicaComparison.Finding]
+
   private static let only = CommandOption<Int32>(
     "partition", .number(0...Int32.max), help: "only this partition; default: all")
   /// The timeout for one answer from a broker.
   private static let patience = Duration.seconds(10)
+
+  private static let attemptsMax = 10
 
   static let command = Command(
     "verify",
@@ -24,7 +28,8 @@ enum VerifyCommand {
         throw CommandError("topic \(name) has only partitions 0 to \(described.count - 1)")
       }
       var reports: [ReplicaReport] = []
-      for partition in chosen { reports.append(await verify(partition, of: name, client)) }
+      var unreachable: Findings = [:]
+      for partition in chosen { reports.append(await verify(partition, of: name, client, &unreachable)) }
       try arguments.show(text: text(reports), json: json(name, reports))
       let bad = reports.filter { !$0.isEqual }.map { "\($0.partition.partition)" }
       guard bad.isEmpty else {
@@ -33,17 +38,19 @@ enum VerifyCommand {
       }
     })
 
-  /// Compares the replicas, and repeats that if one was compacted meanwhile past the difference found.
+  /// Compares the replicas, and repeats that if the place of a fault has been compacted or deleted meanwhile. Brokers
+  /// that are `unreachable` are not waited for again.
   private static func verify(
-    _ partition: PartitionDescription, of topic: String, _ client: NewswireClient
+    _ partition: PartitionDescription, of topic: String, _ client: NewswireClient, _ unreachable: inout Findings
   ) async -> ReplicaReport {
-    var replicas = await Replicas(of: partition, topic, client)
-    while true {
-      let report = await compare(replicas, client)
-      guard let difference = report.firstDifference else { return report }
-      replicas = await Replicas(of: partition, topic, client)
-      guard replicas.compactedEnd > difference else { return report }
+    var replicas = await Replicas(of: partition, topic, client, &unreachable)
+    for _ in 1..<attemptsMax {
+      let (report, start) = (await compare(replicas, client), replicas.comparableStart)
+      guard let fault = report.faults.filter({ $0 >= start }).min() else { return report }
+      replicas = await Replicas(of: partition, topic, client, &unreachable)
+      guard replicas.comparableStart > fault else { return report }
     }
+    return await compare(replicas, client)
   }
 
   /// The brokers' descriptions of a partition's replicas.
@@ -51,12 +58,15 @@ enum VerifyCommand {
     let partition: PartitionDescription
     let id: TopicPartition
     private(set) var logs: [Int32: LogDescription] = [:]
-    private(set) var absent: [Int32: ReplicaComparison.Finding] = [:]
+    private(set) var absent: Findings
 
-    init(of partition: PartitionDescription, _ topic: String, _ client: NewswireClient) async {
+    init(of partition: PartitionDescription, _ topic: String, _ client: NewswireClient, _ unreachable: inout Findings)
+      async
+    {
       self.partition = partition
       id = TopicPartition(topic, partition.partition)
-      for broker in partition.replicas {
+      absent = unreachable.filter { partition.replicas.contains($0.key) }
+      for broker in partition.replicas where absent[broker] == nil {
         do {
           if let log = try await client.admin.describeLog(of: id, broker: broker, timeout: patience) {
             if let error = log.error { absent[broker] = .absent("out of service: \(error)") }
@@ -66,6 +76,7 @@ enum VerifyCommand {
           }
         } catch {
           absent[broker] = .absent("unreachable: \(error)")
+          unreachable[broker] = absent[broker]
         }
       }
     }
@@ -76,15 +87,17 @@ enum VerifyCommand {
       return present.filter { $0 == partition.leader } + present.filter { $0 != partition.leader }
     }
 
+    /// The first offset that all of them have.
+    var start: Int64 { present.compactMap { logs[$0]?.logStartOffset }.max() ?? 0 }
+
     /// Replicas are compacted independently, so their bytes may differ before this offset.
-    var compactedEnd: Int64 { present.compactMap { logs[$0]?.compaction?.comparedEndOffset }.max() ?? 0 }
+    var comparableStart: Int64 { present.compactMap { logs[$0]?.compaction?.comparedEndOffset }.reduce(start, max) }
   }
 
   private static func compare(_ replicas: Replicas, _ client: NewswireClient) async -> ReplicaReport {
     let (order, logs, id) = (replicas.present, replicas.logs, replicas.id)
-    let start = order.compactMap { logs[$0]?.logStartOffset }.max() ?? 0
-    let end = measureEnd(order, replicas.partition, logs)
-    let common = min(max(start, replicas.compactedEnd), max(start, end))
+    let (start, end) = (replicas.start, measureEnd(order, replicas.partition, logs))
+    let common = min(replicas.comparableStart, max(start, end))
     var comparison = ReplicaComparison(order, offsets: common..<max(common, end)) { broker, offsets, bytes in
       try await client.admin.checksum(of: id, broker: broker, offsets: offsets, bytesMax: bytes, timeout: patience)
     }
@@ -151,9 +164,14 @@ struct ReplicaReport: Sendable {
   /// True if all replicas are known to be identical.
   var isEqual: Bool { partition.replicas.allSatisfy { findings[$0] == .equal } }
 
-  /// The first offset at which a replica differs from the others.
-  var firstDifference: Int64? {
-    findings.values.compactMap { if case .differs(let offset) = $0 { offset } else { nil } }.min()
+  /// The offsets at which replicas differ from the others, or end before them.
+  var faults: [Int64] {
+    findings.values.compactMap {
+      switch $0 {
+      case .differs(let offset), .behind(let offset): offset
+      case .equal, .damaged, .absent: nil
+      }
+    }
   }
 
   func role(of broker: Int32) -> String {

@@ -24,12 +24,14 @@ extension Arguments {
     try show(text: table().text, json: json())
   }
 
-  /// Prints data in the requested format.
+  /// Prints data in the requested format. If nobody reads it, the command goes on, so that its exit status is true.
   func show(text: @autoclosure () -> String, json: @autoclosure () -> JSON) throws {
-    switch value(CommonOptions.output) {
-    case .table: try StandardStreams.print(text())
-    case .json: try StandardStreams.print(json().pretty)
-    }
+    do {
+      switch value(CommonOptions.output) {
+      case .table: try StandardStreams.print(text())
+      case .json: try StandardStreams.print(json().pretty)
+      }
+    } catch is StandardStreams.ReaderGone {}
   }
 }
 

@@ -29,7 +29,10 @@ enum TimestampText {
     parts.tm_year = year - 1900
     parts.tm_mon = month - 1
     parts.tm_mday = day
-    guard !rest.isEmpty else { return Int64(timegm(&parts)) * 1000 }
+    let midnight = Int64(timegm(&parts))
+    // `timegm` turns a day that the month does not have into one of the next month.
+    guard parts.tm_mday == day else { return nil }
+    guard !rest.isEmpty else { return midnight * 1000 }
     guard skip("T", &rest) || skip(" ", &rest), let hour = number(&rest, 2), hour < 24, skip(":", &rest),
       let minute = number(&rest, 2), minute < 60
     else { return nil }

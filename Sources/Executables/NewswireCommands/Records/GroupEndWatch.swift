@@ -7,6 +7,7 @@ struct GroupEndWatch: Sendable {
   private let client: NewswireClient
   private let group: String
   private let topic: String
+  private let topicID: String?
   /// True if a group without committed offsets starts at the end. It must commit that, or would start at a later end
   /// the next time.
   private let startsAtEnd: Bool
@@ -19,12 +20,16 @@ struct GroupEndWatch: Sendable {
     self.client = client
     self.group = group
     self.topic = topic
+    topicID = try await client.admin.describeTopics([topic]).first?.id
     ends = try await client.admin.listOffsets(topic: topic, .latest).mapValues { $0.offset ?? 0 }
   }
 
   /// Those of the partitions in which the group still has records to read. All of them if that cannot be asked now.
   private func leftOpen(_ open: [TopicPartition: Int64]) async throws -> [TopicPartition: Int64] {
     do {
+      guard try await client.admin.describeTopics([topic]).first?.id == topicID else {
+        throw NewswireError(.unknownTopic, "topic \(topic) was deleted before it had been read to its end")
+      }
       // Records may be deleted before they are read.
       let starts = try await client.admin.listOffsets(topic: topic, .earliest)
       let committed = try await committedOffsets()

@@ -82,8 +82,10 @@ struct LineRecords {
     guard let value, value != .null else { return [] }
     guard case .array(let elements) = value else { throw Problem(text: "headers must be a list of objects") }
     return try elements.map { element in
-      guard case .string(let key) = element["key"] else {
-        throw Problem(text: "a header is an object such as {\"key\":\"…\",\"value\":\"…\"}")
+      guard case .string(let key) = element["key"], case .object(let members) = element,
+        members.allSatisfy({ ["key", "value", "value_base64"].contains($0.name) })
+      else {
+        throw Problem(text: "a header is an object such as {\"key\":\"…\",\"value\":\"…\"}, with no other members")
       }
       return Header(key, try bytes("value", of: element))
     }

@@ -62,7 +62,13 @@ public struct Program: Sendable {
 
   /// Runs the program with the arguments and environment of this process.
   public func runMain(explain: @Sendable (any Error) -> String = { "\($0)" }) async -> Int32 {
-    await run(Array(CommandLine.arguments.dropFirst()), environment: processEnvironment(), explain: explain)
+    // Swift would replace such bytes without a word.
+    let given = UnsafeBufferPointer(start: CommandLine.unsafeArgv, count: Int(CommandLine.argc)).dropFirst()
+    if let index = given.firstIndex(where: { $0.flatMap { String(validatingCString: $0) } == nil }) {
+      write(refusal(UsageError("argument \(index) is not UTF-8 text"), path: [command.name]), to: STDERR_FILENO)
+      return 2
+    }
+    return await run(Array(CommandLine.arguments.dropFirst()), environment: processEnvironment(), explain: explain)
   }
 
   private func refusal(_ error: UsageError, path: [String]) -> String {
