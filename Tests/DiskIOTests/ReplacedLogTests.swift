@@ -220,10 +220,10 @@ struct ReplacedLogTests {
       return cache.file(key) != nil
     }
     let before = cache.removals
-    cache.remove(key)
+    cache.remove(key.file, of: key.log)
     #expect(!insert(since: before))
     #expect(insert(since: cache.removals))
-    cache.remove(key)
+    cache.remove(key.file, of: key.log)
     #expect(insert(since: nil))
   }
 
@@ -239,6 +239,38 @@ struct ReplacedLogTests {
     try await log.close()
     try folder.delete(Workbench.partition(0))
     #expect(try openFilesCount(below: "\(bench.path)/\(Workbench.partition(0))") == 0)
+  }
+
+  @Test("a log that is abandoned syncs nothing, answers those who wait, and keeps no file open")
+  func abandoned() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    _ = try await log.append([batch()], sync: .never)
+    let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
+    let isRefused: Bool = try await log.answers { log, completion in
+      var isRefused = false
+      _ = try? log.append(ByteSlice(try batch()), leaderEpoch: .zero, sync: .soon, now: wallClock()) {
+        if case .failure(.closed) = $0 { isRefused = true }
+      }
+      log.abandon { completion(.success(isRefused)) }
+    }
+    #expect(isRefused && syncs.seenCount == 0)
+    #expect(try openFilesCount(below: "\(bench.path)/\(Workbench.partition(0))") == 0)
+  }
+
+  @Test("a log that cannot be opened or created keeps no file open")
+  func notOpened() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let full = Fault(.full, "\(bench.path)/*/manifest*", calls: faulty_write, times: .max)
+    for _ in 0..<2 {
+      let result = folder.open(mostlyNew: [(Workbench.partition(0), LogConfiguration())], now: wallClock())[0]
+      #expect(throws: LogFailure.self) { try result.get() }
+      #expect(try openFilesCount(below: "\(bench.path)/\(Workbench.partition(0))") == 0)
+    }
+    full.end()
   }
 
   @Test("what a full disk has kept a closed log from removing is not looked for where it lay")

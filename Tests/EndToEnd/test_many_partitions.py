@@ -89,3 +89,10 @@ def test_more_partitions_than_open_files(cluster):
     write(cluster, every[::7])
     assert read(cluster) == [2 if number % 7 == 0 else 1 for number in every]
     assert open_files(cluster) < FILES
+
+
+def test_logs_that_nobody_asks_to_sync_do_not_keep_their_files_open(cluster):
+    cluster.create_topic(TOPIC, 2 * FILES, 1, flush="os")
+    until("the topic is known to the broker", lambda: knows(cluster, TOPIC), 60)
+    write(cluster, list(range(2 * FILES)))
+    until("the partitions rest", lambda: open_files(cluster) < 100)

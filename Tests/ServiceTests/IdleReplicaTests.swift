@@ -15,7 +15,7 @@ struct IdleReplicaTests {
     options.brokers = brokers
     try await LocalCluster.with(options) { cluster in
       let partitions: Int32 = 150
-      try await cluster.createTopic("t", partitions: partitions, configs: ["flush": "os"])
+      try await cluster.createTopic("t", partitions: partitions)
       let channel = try await cluster.channel(.broker(1))
       for partition in 0..<partitions { try await write(to: partition, channel) }
       let visits = try await Self.visits(cluster, brokers)

@@ -81,7 +81,7 @@ extension TopicConfigurationKey {
     case .flush:
       Entry(
         kind: .choice(["disk", "os"]), unit: nil, defaultValue: "disk",
-        meaning: "disk: records are synced to disk before acks=all is answered; os: the system decides when")
+        meaning: "disk: records are synced to disk before acks=all is answered; os: later, in the background")
     case .indexIntervalBytes:
       Entry(
         kind: .integer(128...Int64(Int32.max)), unit: "bytes", defaultValue: "4096",

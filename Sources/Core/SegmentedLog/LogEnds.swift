@@ -41,7 +41,7 @@ public enum SyncDemand: Hashable, Sendable {
   case immediately
   /// Within a few milliseconds. No producer is waiting, but consumers see only synced records.
   case soon
-  /// Whenever the operating system chooses to (`flush=os`).
+  /// Not for their own sake (`flush=os`): only with a checkpoint, or so that the log can close its file.
   case never
 }
 

@@ -273,8 +273,8 @@ public final class LogFolder: Sendable {
       // Stale journal entries must not overwrite what is repaired now.
       try cache.journals.forget(partition)
     }
-    // The manifest is read once and never written in place.
-    defer { files.forget(.manifest) }
+    // Thousands of logs may be opened that are not written to soon, and those of a damaged one would never be closed.
+    defer { files.forgetAll() }
     let recovered = try Recovery(partition: partition, configuration: configuration, now: now)
       .perform(on: OpeningFiles(files: files, others: others))
     // The killed process may have replaced the manifest without syncing the folder.
@@ -294,9 +294,7 @@ public final class LogFolder: Sendable {
 
   /// Completes the opening of a log.
   func opened(_ log: SegmentedLog, _ files: PartitionFiles, _ report: RecoveryReport) -> OpenedLog {
-    // Close its files: thousands of logs may be opened that are not written to soon.
-    if let active = log.segmentFacts.last?.id { for file in LogFile.segment(active) { files.forget(file) } }
-    return OpenedLog(decisions: LogDecisions(log), files: files, decompressor: decompressor, report: report)
+    OpenedLog(decisions: LogDecisions(log), files: files, decompressor: decompressor, report: report)
   }
 
   /// Opens many logs in parallel on `threadsCount` threads. Returns the results in the same order.

@@ -141,6 +141,8 @@ final class LogWriter: @unchecked Sendable {
 
   private func perform(_ operation: borrowing DiskOperation) {
     guard !isRefused(operation.generation) else { return }
+    // Generations come in order, so nothing is left to refuse.
+    refusedGeneration = nil
     switch operation.effect {
     case .write(let at, _, let end):
       if let run, !run.isFollowed(by: at, generation: operation.generation) { finishWrites() }

@@ -21,6 +21,7 @@ extension LogFolder {
         guard let new = try begun.get() else {
           return try open(wanted.partition, configuration: wanted.configuration, now: now)
         }
+        defer { new.writer.files.forgetAll() }
         return opened(try new.finished(), new.writer.files, .new)
       }
     }

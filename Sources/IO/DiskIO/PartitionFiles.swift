@@ -16,13 +16,40 @@ final class FileCache: Sendable {
     var isPastCache = false
   }
 
+  private struct Entry {
+    let key: Key
+    let reference: FileReference
+    var lastUse: UInt64
+  }
+
   private struct State {
-    var files: [Key: (reference: FileReference, lastUse: UInt64)] = [:]
+    /// The open files of each log that has any.
+    var logs: [UInt32: [Entry]] = [:]
+    var filesCount = 0
     var clock: UInt64 = 0
     var logsCount: UInt32 = 0
     /// Incremented whenever a file is removed from the cache.
     var removals: UInt64 = 0
+
+    /// Takes the files of a log that `isMeant` out of the cache.
+    mutating func take(of log: UInt32, where isMeant: (Entry) -> Bool) -> [Entry] {
+      guard let entries = logs[log], case let taken = entries.filter(isMeant), !taken.isEmpty else { return [] }
+      logs[log] = taken.count < entries.count ? entries.filter { !isMeant($0) } : nil
+      filesCount -= taken.count
+      // A dictionary never shrinks its storage, so replace it.
+      if logs.isEmpty { logs = [:] }
+      return taken
+    }
+
+    /// Takes the least recently used half of the files of these logs out of the cache.
+    mutating func takeHalf(of meant: [UInt32]) -> [Entry] {
+      let uses = meant.flatMap { logs[$0] ?? [] }.map(\.lastUse).sorted()
+      return meant.flatMap { take(of: $0) { $0.lastUse <= uses[uses.count / 2] } }
+    }
   }
+
+  /// A log's files are searched one by one, and a reader can pass through thousands of segments.
+  private static let filesOfLogMax = 256
 
   private let state = Mutex(State())
   private let filesMax: Int
@@ -30,6 +57,7 @@ final class FileCache: Sendable {
   let descriptorsEnd = SystemCalls.descriptorsMax() - 16
   /// False once the file system has refused direct I/O.
   private let canPassCache = Atomic<Bool>(true)
+  private let crowded = Atomic<Bool>(false)
 
   /// The folder's journals.
   let journals = Journals()
@@ -56,12 +84,17 @@ final class FileCache: Sendable {
     }
   }
 
+  /// True while so many files are open that no log should keep one for long.
+  var isCrowded: Bool { crowded.load(ordering: .relaxed) }
+
   func file(_ key: Key) -> FileReference? {
     state.withLock { state in
+      guard let log = state.logs.index(forKey: key.log),
+        let index = state.logs.values[log].firstIndex(where: { $0.key == key })
+      else { return nil }
       state.clock += 1
-      guard let index = state.files.index(forKey: key) else { return nil }
-      state.files.values[index].lastUse = state.clock
-      return state.files.values[index].reference
+      state.logs.values[log][index].lastUse = state.clock
+      return state.logs.values[log][index].reference
     }
   }
 
@@ -70,41 +103,35 @@ final class FileCache: Sendable {
 
   /// Caches the file, unless any file has been removed since `removals` was read: it might be this one.
   func insert(_ reference: FileReference, _ key: Key, since removals: UInt64? = nil) {
-    // Release references outside the lock, because closing a file can take a while.
-    let forgotten = state.withLock { state -> [FileReference] in
+    change { state in
       guard removals ?? state.removals == state.removals else { return [] }
+      let replaced = state.take(of: key.log) { $0.key == key }
       state.clock += 1
-      state.files[key] = (reference, state.clock)
-      return state.files.count > filesMax ? Self.forgetHalf(&state) : []
+      state.logs[key.log, default: []].append(Entry(key: key, reference: reference, lastUse: state.clock))
+      state.filesCount += 1
+      if state.filesCount > filesMax { return replaced + state.takeHalf(of: Array(state.logs.keys)) }
+      return state.logs[key.log]?.count ?? 0 > Self.filesOfLogMax ? replaced + state.takeHalf(of: [key.log]) : replaced
     }
-    _ = forgotten
   }
 
-  func remove(_ key: Key) {
-    let forgotten = state.withLock { state in
+  /// Drops the descriptors of one file of a log, or of all its files.
+  func remove(_ file: LogFile?, of log: UInt32) {
+    change { state in
       state.removals += 1
-      defer {
-        // A dictionary never shrinks its storage, so replace it.
-        if state.files.isEmpty { state.files = [:] }
-      }
-      return state.files.removeValue(forKey: key)
+      return state.take(of: log) { file == nil || $0.key.file == file }
     }
-    _ = forgotten
   }
 
   /// Closes the least recently used half of the files, when the process runs out of descriptors.
-  func forgetHalf() {
-    let forgotten = state.withLock { Self.forgetHalf(&$0) }
-    _ = forgotten
-  }
+  func forgetHalf() { change { $0.takeHalf(of: Array($0.logs.keys)) } }
 
-  private static func forgetHalf(_ state: inout State) -> [FileReference] {
-    let uses = state.files.values.map(\.lastUse).sorted()
-    guard !uses.isEmpty else { return [] }
-    let limit = uses[uses.count / 2]
-    let old = state.files.filter { $0.value.lastUse <= limit }
-    for key in old.keys { state.files[key] = nil }
-    return old.values.map(\.reference)
+  /// Releases the files that `body` returns outside the lock, because closing one can take a while.
+  private func change(_ body: (inout State) -> [Entry]) {
+    let taken = state.withLock { state in
+      defer { crowded.store(state.filesCount > filesMax / 4, ordering: .relaxed) }
+      return body(&state)
+    }
+    withExtendedLifetime(taken) {}
   }
 }
 
@@ -134,6 +161,8 @@ struct PartitionFiles: LogStorage, Sendable {
   /// The journals of the disk folder.
   var journals: Journals { cache.journals }
   var progress: WriterProgress { cache.progress }
+  /// True while the disk folder has so many open files that no log should keep one for long.
+  var areCrowded: Bool { cache.isCrowded }
 
   /// Disk space kept for when the disk is full.
   var reserve: FolderReserve { cache.reserve }
@@ -187,15 +216,10 @@ struct PartitionFiles: LogStorage, Sendable {
   }
 
   /// Drops the file from the cache, because it has been replaced or removed.
-  func forget(_ file: LogFile) {
-    cache.remove(key(file))
-    cache.remove(.init(log: log, file: file, isPastCache: true))
-  }
+  func forget(_ file: LogFile) { cache.remove(file, of: log) }
 
-  /// Drops all files of these segments from the cache.
-  func forget(_ segments: [SegmentID]) {
-    for segment in segments { for file in LogFile.segment(segment) { forget(file) } }
-  }
+  /// Drops all of the log's files from the cache.
+  func forgetAll() { cache.remove(nil, of: log) }
 
   func fileNames() throws(LogFailure) -> [String] { try SystemCalls.names(in: path) }
 

@@ -185,10 +185,8 @@ public final class PartitionLog {
     threads.gathering.value.waitingBytes += counted
     ask(head: head, body: body)
     handover?.sizeInBytes += counted
-    if sync == .soon, !isSyncComing {
-      isSyncComing = true
-      threads.syncSoon(self)
-    }
+    // The writer keeps a file open until it is synced.
+    if sync == .soon || sync == .never && files.areCrowded { syncSoon() }
     let appended = Appended(
       baseOffset: place.offset, nextOffset: log.logEndOffset, maxTimestamp: header.maxTimestamp)
     if let completion {
@@ -196,6 +194,12 @@ public final class PartitionLog {
       if sync == .never { writtenWaiters.append(waiter) } else { syncedWaiters.append(waiter) }
     }
     return appended
+  }
+
+  private func syncSoon() {
+    guard !isSyncComing else { return }
+    isSyncComing = true
+    threads.syncSoon(self)
   }
 
   /// Syncs everything that has been appended.
@@ -358,25 +362,30 @@ public final class PartitionLog {
       whenIdle = { [self] in close(completion: completion) }
       return
     }
-    guard case .open = log.state else {
-      return afterCompaction { [self] in
-        letGoOfFiles()
-        completion(.success(()))
-      }
-    }
+    guard case .open = log.state else { return closeFiles { completion(.success(())) } }
     log.close(into: &effects)
-    closeWaiter = { [self] result in
-      afterCompaction {
-        // Close files after the pending reads: a file reopened by one of them would keep its disk space once deleted.
-        let (files, segments) = (self.files, self.log.segmentFacts.map(\.id))
-        self.threads.onReadingThread {
-          files.forget(segments)
-        } completion: { _ in
-          completion(result)
-        }
+    closeWaiter = { [self] result in closeFiles { completion(result) } }
+    ask()
+  }
+
+  /// Closes a log that is about to be deleted, without making anything durable. Thousands of checkpoints at once would
+  /// hold up the writes of other logs for seconds.
+  public func abandon(completion: @escaping () -> Void) {
+    owner = nil
+    fail(.closed)
+    close { _ in completion() }
+  }
+
+  /// Closes the files after the pending reads: a file reopened by one of them would keep its disk space once deleted.
+  private func closeFiles(completion: @escaping () -> Void) {
+    afterCompaction { [self] in
+      writer = nil
+      threads.onReadingThread { [files] in
+        files.forgetAll()
+      } completion: { _ in
+        completion()
       }
     }
-    ask()
   }
 
   // MARK: The disk's answers
@@ -409,17 +418,17 @@ public final class PartitionLog {
   }
 
   /// Closes the log's files until they are needed again, for instance after a scan of the whole log.
-  public func letGoOfFiles() {
-    files.forget(log.segmentFacts.map(\.id))
-  }
+  public func letGoOfFiles() { files.forgetAll() }
 
-  /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while.
+  /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while. A log
+  /// that has to be synced first tells its owner of that, who then calls this again.
   public func rest() {
     if effects.isEmpty { effects = [] }
     if writtenWaiters.isEmpty { writtenWaiters = [] }
     if syncedWaiters.isEmpty { syncedWaiters = [] }
     tail.letGo()
     log.rest()
+    if log.state == .open, log.syncedEnd.offset < log.end.offset { syncSoon() }
     // The writer must stay while the disk may still report a failure.
     guard handoversCount == 0, writer?.isAtRest ?? true else { return }
     writer = nil

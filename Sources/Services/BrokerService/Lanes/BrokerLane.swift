@@ -289,8 +289,8 @@ final class BrokerLane {
     body()
   }
 
-  /// Removes the replica. `completion` runs once its log is closed.
-  func remove(_ place: TopicPartition, completion: @escaping () -> Void) {
+  /// Removes the replica. `completion` runs once its log is closed, which is made durable only if it `isKept`.
+  func remove(_ place: TopicPartition, isKept: Bool, completion: @escaping () -> Void) {
     handovers.finish(place)
     failures[place] = nil
     guard let partition = partitions.removeValue(forKey: place) else { return completion() }
@@ -299,7 +299,7 @@ final class BrokerLane {
     noteCompaction(of: place)
     resized.insert(place)
     replication.forget(place)
-    partition.log.close { _ in completion() }
+    if isKept { partition.log.close { _ in completion() } } else { partition.log.abandon(completion: completion) }
   }
 
   /// Gives up the replicas in folders that have failed.

@@ -25,9 +25,12 @@ final class FolderKeeper {
   private let logger: Logger
   private let loop: EventLoop
   private let workers = FolderWorkers(count: workersCount)
+  /// Deletions leave workers free: a new topic must not wait for the thousands of logs of an old one.
+  private let deletions = Turns(atOnce: workersCount / 2)
   private var unopened: ArraySlice<(partition: TopicPartition, configuration: LogConfiguration)> = []
   private var openingCount = 0
   private var isTidying = false
+  private var isClosed = false
   private var timers: [LoopTimer] = []
 
   init(_ folder: LogFolder, health: DiskHealth, logger: Logger, loop: EventLoop) {
@@ -50,6 +53,7 @@ final class FolderKeeper {
   func close() {
     for timer in timers { timer.cancel() }
     unopened = []
+    isClosed = true
   }
 
   /// Runs `work` on one of the folder's threads, then `completion` on the loop. An error of the disk fails the folder.
@@ -62,6 +66,19 @@ final class FolderKeeper {
     } completion: { [health, folder] outcome in
       if case .failure(let failure) = outcome, failure.isOfDevice { health.failed(folder.id, failure) }
       completion(outcome)
+    }
+  }
+
+  /// Deletes a replica's folder, in its turn.
+  func delete(_ place: TopicPartition, completion: @escaping (Result<Void, LogFailure>) -> Void) {
+    deletions.add { [self] done in
+      guard !isClosed else { return done() }
+      run { folder throws(LogFailure) in
+        try folder.delete(place)
+      } completion: { outcome in
+        done()
+        completion(outcome)
+      }
     }
   }
 

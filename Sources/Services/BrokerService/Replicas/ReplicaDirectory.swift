@@ -103,19 +103,22 @@ final class ReplicaDirectory: DiskKnowledge {
     case .noteDamage(let place, let damage): health.damaged(place, damage)
     case .forgetDamage(let place): health.forget(place)
     case .retry(let place, let pause): _ = loop.schedule(after: pause) { [weak self] in self?.handle(.retryDue(place)) }
-    case .quarantine(let place, let folder): closeLog(of: place, next: nil) { $0.quarantine(place, in: folder) }
+    case .quarantine(let place, let folder):
+      closeLog(of: place, next: nil, isKept: true) { $0.quarantine(place, in: folder) }
     case .putAside(let place, let folder): putAside(place, in: folder)
-    case .delete(let place, let folder, let next): closeLog(of: place, next: next) { $0.delete(place, in: folder) }
+    case .delete(let place, let folder, let next):
+      closeLog(of: place, next: next, isKept: false) { $0.delete(place, in: folder) }
     }
   }
 
   /// Takes a replica from its lane. A leader first finishes its writes, if `next` names its successor.
   private func closeLog(
-    of place: TopicPartition, next: PartitionState?, completion: @escaping @Sendable (ReplicaDirectory) -> Void
+    of place: TopicPartition, next: PartitionState?, isKept: Bool,
+    completion: @escaping @Sendable (ReplicaDirectory) -> Void
   ) {
     let me = LoopBound(self, on: loop)
     lanes.owner(of: place).execute { lane in
-      lane.change(place, to: next) { lane.remove(place) { me.enqueue(completion) } }
+      lane.change(place, to: next) { lane.remove(place, isKept: isKept) { me.enqueue(completion) } }
     }
   }
 
@@ -150,9 +153,7 @@ final class ReplicaDirectory: DiskKnowledge {
 
   private func delete(_ place: TopicPartition, in id: UUID128) {
     guard !isClosed, let keeper = keepers[id] else { return handle(.removed(place, folder: id)) }
-    keeper.run { folder throws(LogFailure) in
-      try folder.delete(place)
-    } completion: { [weak self, logger, loop] outcome in
+    keeper.delete(place) { [weak self, logger, loop] outcome in
       switch outcome {
       case .success: logger.info("replica deleted", ["partition": "\(place)"])
       case .failure(let failure):
