@@ -127,12 +127,23 @@ def test_a_long_rack_is_refused(cluster, refused):
     assert refused(lambda: cluster.broker().Fetch(request, timeout=30))[1] == "INVALID_REQUEST"
 
 
-@pytest.mark.parametrize("long", ["n" * 3_000_000, "a" + "\u0301" * 1_500_000], ids=["many characters", "one character"])
+@pytest.mark.parametrize("long", ["n" * 3_000_000, ("a" + "\u0301" * 30) * 50_000], ids=["plain", "with accents"])
 def test_a_long_name_is_not_repeated_for_each_partition(cluster, name, long):
     named = [types.TopicPartitions(topic=long, partitions=range(2000))]
     answer = cluster.groups().FetchOffsets(groups.FetchOffsetsRequest(group=name, topics=named), timeout=10)
     assert len(answer.offsets) == 2000 and answer.offsets[0].error.reason == "UNKNOWN_TOPIC"
     assert answer.ByteSize() < 2 * MIB
+
+
+def test_a_pile_of_accents_is_refused_before_it_is_hashed_unless_it_names_a_header(cluster, topic, refused):
+    pile = "a" + "\u0301" * 200_000 + "\u0316" * 200_000
+    request = metadata.WatchTopicsRequest(topics=[types.TopicReference(topic=pile)])
+    record = types.Record(headers=[types.Header(key=pile)])
+    with others_are_served(cluster):
+        assert refused(lambda: next(cluster.metadata("broker").WatchTopics(request, timeout=10)))[1] == "INVALID_REQUEST"
+        cluster.broker().Produce(broker.ProduceRequest(topic=topic, records=[record]), timeout=10)
+        answers = cluster.broker().Consume(broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic)], until_end=True))
+        assert [header.key for answer in answers for read in answer.records for header in read.headers] == [pile]
 
 
 def test_an_offset_or_a_group_that_is_named_many_times_is_not_sent_many_times(cluster, name, refused):

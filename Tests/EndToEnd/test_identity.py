@@ -9,7 +9,7 @@ import grpc
 import pytest
 
 from Harness import certificates, stubs
-from Harness.cluster import programs, until
+from Harness.cluster import Cluster, programs, until
 from Harness.stubs import metadata
 
 # The calls between services, and where they are answered.
@@ -258,3 +258,11 @@ def test_a_client_trusts_no_server_with_a_clients_certificate(cluster, authoriti
 def test_private_keys_are_readable_by_their_owner_alone(cluster):
     keys = [*cluster.data.glob("tls/*-key.pem")]
     assert len(keys) >= 6 and all(key.stat().st_mode & 0o077 == 0 for key in keys)
+
+
+def test_strangers_with_ever_new_names_do_not_flood_the_log(tmp_path):
+    with Cluster(tmp_path) as own:
+        for number in range(100):
+            with connect(own, certificates.authority(f"stranger-{number}")) as channel, pytest.raises(grpc.RpcError):
+                describe(channel)
+        assert 50 < len(log_lines(own, "stranger-")) <= 65

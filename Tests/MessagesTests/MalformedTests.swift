@@ -33,6 +33,7 @@ let malformed: [Malformed] = [
   Malformed("text where a varint is due", [0x0A, 1, 0x61], says: "int32_value' has the wrong wire type 2"),
   Malformed(
     "eight bytes where four are due", [0x39, 1, 2, 3, 4, 5, 6, 7, 8], says: "fixed32_value' has the wrong wire"),
+  Malformed("a pile of accents", [0x72, 62] + String(repeating: "\u{301}", count: 31).utf8, says: "combining marks"),
   Malformed("a group", [0x0B, 0x0C], says: "int32_value' has the wrong wire type 3"),
   Malformed("an unknown group", [0xA3, 0x06, 0xA4, 0x06], says: "unknown field 100"),
   Malformed("an unknown wire type", [0xA7, 0x06], says: "unknown field 100"),

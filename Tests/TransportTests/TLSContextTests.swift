@@ -208,6 +208,13 @@ struct TLSContextTests {
     #expect(problem { $0.certificatePath = nil }.contains("a server needs a certificate"))
     #expect(problem { $0.ownAuthority = .client }.contains("not by the authority in"))
     #expect(problem { _ in } == "nothing")
+    let foreign = try TestAuthority("foreign")
+    let leaf = try foreign.issue("broker 1", names: "DNS:localhost")
+    let bundled = problem {
+      ($0.ownAuthority, $0.keyPath) = (.node, folder.write("foreign.key", leaf.key))
+      $0.certificatePath = folder.write("foreign.pem", leaf.certificate + foreign.pem)
+    }
+    #expect(bundled.contains("not by the authority in"))
     for (validFrom, validFor, words) in [(-7200, -3600, "expired on"), (3600, 7200, "is not valid before")] {
       let late = try files.nodes.issue("b", names: "", validFor: validFor, validFrom: validFrom)
       let text = problem {

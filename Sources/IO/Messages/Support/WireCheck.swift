@@ -103,8 +103,14 @@ struct WireCheck {
   ) throws(MessageError) {
     guard field.pointee.type == PROTOBUF_C_TYPE_MESSAGE else {
       try spend(2 * content.count + 64, descriptor)
-      if field.pointee.type == PROTOBUF_C_TYPE_STRING, !content.isText {
-        throw malformed(descriptor, field, "is not UTF-8, or has a NUL in it")
+      guard field.pointee.type == PROTOBUF_C_TYPE_STRING else { return }
+      guard content.isText else { throw malformed(descriptor, field, "is not UTF-8, or has a NUL in it") }
+      // The names of records' headers are only passed on, and batches may hold any.
+      if content.mayHaveManyMarks, String(cString: descriptor.pointee.name) != "newswire.v1.Header",
+        content.hasTooManyMarks
+      {
+        throw malformed(
+          descriptor, field, "has more than \(UnsafeBufferPointer<UInt8>.marksMax) combining marks in a row")
       }
       return
     }

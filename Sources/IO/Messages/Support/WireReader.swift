@@ -86,6 +86,24 @@ extension UnsafeBufferPointer<UInt8> {
     return true
   }
 
+  static let marksMax = 30
+
+  /// A quick look that rules out `hasTooManyMarks` for short and for Latin text.
+  var mayHaveManyMarks: Bool { count > 2 * Self.marksMax && contains { $0 >= 0xCC } }
+
+  /// True if this text has more combining marks in a row than Unicode's stream-safe format allows. Swift sorts them
+  /// whenever it hashes or compares a string, in quadratic time: a million take a quarter of an hour.
+  var hasTooManyMarks: Bool {
+    var marks = 0
+    return String(decoding: self, as: UTF8.self).unicodeScalars.contains { scalar in
+      let isMark =
+        !scalar.isASCII
+        && (scalar.properties.isGraphemeExtend || scalar.properties.canonicalCombiningClass != .notReordered)
+      marks = isMark ? marks + 1 : 0
+      return marks > Self.marksMax
+    }
+  }
+
   /// The length of the multi-byte character at `index`; 0 if it is invalid.
   private func sequenceLength(at index: Int, lead: UInt8) -> Int {
     let (length, second): (Int, ClosedRange<UInt8>) =

@@ -188,15 +188,25 @@ final class LoadedTLSContext: @unchecked Sendable {
     guard let expected = configuration.ownAuthority else { return }
     let authorityPath = expected == .node ? configuration.nodeAuthorityPath : configuration.clientAuthorityPath
     guard let authorityPath else { return }
-    let issuers = chain.dropFirst() + (try PEMFile.certificates(authorityPath))
-    let isIssued = issuers.contains { issuer in
-      guard X509_check_issued(issuer.pointer, chain[0].pointer) == X509_V_OK else { return false }
-      return X509_verify(chain[0].pointer, X509_get0_pubkey(issuer.pointer)) == 1
+    func isValid(_ certificate: X509Certificate, under issuers: [X509Certificate]) -> Bool {
+      issuers.contains { issuer in
+        X509Certificate.timeProblem(of: issuer.pointer) == nil
+          && X509_check_issued(issuer.pointer, certificate.pointer) == X509_V_OK
+          && X509_verify(certificate.pointer, X509_get0_pubkey(issuer.pointer)) == 1
+      }
     }
+    // An issuer in the certificate's own file counts only if it leads to the authority.
+    var (trusted, bundled) = (try PEMFile.certificates(authorityPath), chain.dropFirst())
+    while let next = bundled.firstIndex(where: { isValid($0, under: trusted) }) {
+      trusted.append(bundled.remove(at: next))
+    }
+    let isIssued = isValid(chain[0], under: trusted)
     ERR_clear_error()
     guard isIssued else {
       let issuer = X509Certificate.issuer(of: chain[0].pointer)
-      throw TLSError("\(path): the certificate was issued by \(issuer), not by the authority in \(authorityPath)")
+      throw TLSError(
+        "\(path): the certificate was issued by \(issuer), not by the authority in \(authorityPath), or that has expired"
+      )
     }
   }
 }

@@ -5,6 +5,7 @@ internal import Messages
 internal import Model
 internal import Observability
 internal import Runtime
+internal import Synchronization
 internal import Transport
 
 /// A running node, from opening its first file to closing its last.
@@ -224,15 +225,25 @@ struct RunningNode: Sendable {
   private static func report(
     _ logger: Logger, _ figures: NodeMetrics
   ) -> @Sendable (ConnectionReport) -> Void {
-    { report in
+    let causes = Mutex(Set<String>())
+    return { report in
       figures.refusedConnections.add()
       // Each attempt comes from another port.
       let words = report.reason.split(whereSeparator: \.isWhitespace).filter { !$0.hasPrefix(report.remoteAddress) }
+      let cause = words.joined(separator: " ")
+      // Anybody can make up new causes, by the names in certificates.
+      let isTold = causes.withLock { causes in
+        if causes.count < connectionCausesMax { causes.insert(cause) }
+        return causes.contains(cause)
+      }
       logger.once(
-        key: "connection \(words.joined(separator: " "))", .warning, "connection refused",
+        key: "connection \(isTold ? cause : "")", .warning, "connection refused",
         ["from": "\(report.remoteAddress)", "cause": "\(report.reason)"])
     }
   }
+
+  /// Further causes of refused connections count as one.
+  private static let connectionCausesMax = 64
 
   private static func advertised(_ listener: ListenerSettings, _ bound: SocketAddress) -> ListenerAddress {
     if let advertised = listener.advertised {
