@@ -99,17 +99,6 @@ struct MoveTests {
     #expect(try state(cluster, 1).adding == ids(3))
   }
 
-  @Test("moves do not all begin while their partitions have no leader")
-  func manyLeaderless() throws {
-    var policy = quiet()
-    policy.movesAtOnceMax = 1
-    var cluster = try Cluster(brokers: 2, policy: policy)
-    try cluster.create("orders", assignments: [[1], [1], [1], [1]])
-    for index: Int32 in 0..<4 { try move(&cluster, index, to: ids(2)) }
-    try cluster.pass(.seconds(20), alive: [2])
-    #expect(try cluster.partitions("orders").count { !$0.adding.isEmpty } == 1)
-  }
-
   @Test("with fewer replicas, those on drained brokers go first, and then those that share a rack")
   func leastNeeded() throws {
     var cluster = Cluster(policy: quiet())
@@ -428,6 +417,18 @@ struct MoveTests {
     try join(&cluster, isr: ids(2, 4))
     #expect(try state(cluster).target.isEmpty && state(cluster).replicas.map(\.broker) == ids(4, 2, 1))
     #expect(try drain().replicaCount == 0)
+  }
+
+  @Test("a partition whose only replica is lost begins anew where a drain moves it")
+  func drainOfTheOnly() throws {
+    var cluster = try Cluster(brokers: 2, policy: quiet())
+    try cluster.create("orders", assignments: [[1]])
+    try cluster.pass(.seconds(11), alive: [2])
+    try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
+    let place = try cluster.place("orders", 0)
+    try cluster.ask(
+      .electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: [BrokerID(2): .init(end: .nothing)]]))))
+    #expect(try state(cluster).leader == BrokerID(2))
   }
 
   @Test("an unclean election takes the fullest replica that lives, names what may be lost, and only where nobody leads")

@@ -52,8 +52,8 @@ extension Admin {
     }
   }
 
-  /// Moves all partitions off a broker, or cancels that. Returns how much is left; call it again to follow the
-  /// progress.
+  /// Moves all partitions off a broker, or cancels that. Returns how much is left; call it again with
+  /// `validateOnly` to follow the progress.
   public func drainBroker(
     _ id: Int32, cancel: Bool = false, validateOnly: Bool = false
   ) async throws -> BrokerDrain {
@@ -61,7 +61,8 @@ extension Admin {
       brokerID: id, cancel: cancel, validateOnly: validateOnly, requestID: requestID())
     let answer = try await cluster.call(.coordinator, NewswireV1.Coordinator.drainBroker, request)
     return BrokerDrain(
-      leadersLeft: answer.leadersLeft, replicasLeft: answer.replicasLeft, replicasStuck: answer.replicasStuck)
+      leadersLeft: answer.leadersLeft, replicasLeft: answer.replicasLeft, replicasStuck: answer.replicasStuck,
+      isDraining: answer.draining)
   }
 
   /// Removes a broker that has been drained or is permanently gone.

@@ -218,4 +218,6 @@ public struct BrokerDrain: Hashable, Sendable {
   public let replicasLeft: Int32
   /// The number of replicas that no other broker can currently take. They stay until one can.
   public let replicasStuck: Int32
+  /// True if the broker is being drained now.
+  public let isDraining: Bool
 }

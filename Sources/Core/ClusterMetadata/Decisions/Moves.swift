@@ -45,6 +45,7 @@ extension Draft {
 
   /// Adds replicas for waiting moves, as long as fewer than `movesAtOnceMax` are running. A running move that got a new
   /// target does not count again, and one that waits for a leader or an unavailable broker does not count at all.
+  /// It begins even without a leader: if all replicas are lost, an unclean election needs the new one.
   mutating func beginMoves() {
     guard !counts.waitingMoves.isEmpty || !counts.redirectedMoves.isEmpty else { return }
     var room =
@@ -58,10 +59,7 @@ extension Draft {
     let usable = usableBrokers
     var placement: Placement?
     for place in candidates {
-      // Without a leader it would not count, and so all such moves would begin.
-      guard let state = image.partition(place), !state.adding.isEmpty || room > 0 && state.leader != nil else {
-        continue
-      }
+      guard let state = image.partition(place), !state.adding.isEmpty || room > 0 else { continue }
       let missing = state.target.filter { !state.hasReplica(on: $0) }
       guard missing.allSatisfy({ id in usable.contains { $0.id == id } }) else { continue }
       var places = placement ?? Placement(brokers: usable.map(counts.load))

@@ -66,7 +66,7 @@ enum BrokerCommands {
       try await Task.sleep(for: pause)
       // Asking to drain it again would undo what somebody else has cancelled.
       left = try await client.admin.drainBroker(broker, validateOnly: true)
-      if try await client.admin.brokers().contains(where: { $0.id == broker && $0.state == .active }) {
+      guard left.isDraining else {
         throw CommandError("draining broker \(broker) has been cancelled; it holds \(left.replicasLeft) replicas")
       }
     }

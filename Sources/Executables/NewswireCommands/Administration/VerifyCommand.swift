@@ -67,6 +67,7 @@ enum VerifyCommand {
       id = TopicPartition(topic, partition.partition)
       absent = unreachable.filter { partition.replicas.contains($0.key) }
       for broker in partition.replicas where absent[broker] == nil {
+        let began = ContinuousClock.now
         do {
           if let log = try await client.admin.describeLog(of: id, broker: broker, timeout: patience) {
             if let error = log.error { absent[broker] = .absent("out of service: \(error)") }
@@ -76,7 +77,7 @@ enum VerifyCommand {
           }
         } catch {
           absent[broker] = .absent("unreachable: \(error)")
-          unreachable[broker] = absent[broker]
+          if began.duration(to: .now) > patience / 2 { unreachable[broker] = absent[broker] }
         }
       }
     }

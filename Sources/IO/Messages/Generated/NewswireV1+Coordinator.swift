@@ -670,6 +670,8 @@ extension NewswireV1 {
     /// The number of replicas that cannot be moved at the moment: no other broker can take them, or their partition has no
     /// leader. Also set with `validate_only`.
     public var replicasStuck: Int32 = 0
+    /// Whether the broker is being drained now. `validate_only` follows a drain without undoing its cancellation.
+    public var draining: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -678,11 +680,13 @@ extension NewswireV1 {
     public init(
       leadersLeft: Int32 = 0,
       replicasLeft: Int32 = 0,
-      replicasStuck: Int32 = 0
+      replicasStuck: Int32 = 0,
+      draining: Bool = false
     ) {
       self.leadersLeft = leadersLeft
       self.replicasLeft = replicasLeft
       self.replicasStuck = replicasStuck
+      self.draining = draining
     }
   }
 
@@ -1502,6 +1506,7 @@ extension NewswireV1.DrainBrokerResponse: WireMessage {
     self.leadersLeft = wire.pointee.leaders_left
     self.replicasLeft = wire.pointee.replicas_left
     self.replicasStuck = wire.pointee.replicas_stuck
+    self.draining = wire.pointee.draining != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DrainBrokerResponse>, in arena: Arena) {
@@ -1509,6 +1514,7 @@ extension NewswireV1.DrainBrokerResponse: WireMessage {
     wire.pointee.leaders_left = self.leadersLeft
     wire.pointee.replicas_left = self.replicasLeft
     wire.pointee.replicas_stuck = self.replicasStuck
+    wire.pointee.draining = self.draining ? 1 : 0
   }
 }
 

@@ -129,7 +129,8 @@ extension AdminCalls {
     await settle(request.validateOnly)
     return API.DrainBrokerResponse(
       leadersLeft: Int32(load.leaderCount), replicasLeft: Int32(load.replicaCount),
-      replicasStuck: request.cancel ? 0 : Int32(load.stuckCount))
+      replicasStuck: request.cancel ? 0 : Int32(load.stuckCount),
+      draining: view.image.broker(BrokerID(request.brokerID))?.isDraining ?? false)
   }
 
   func removeBroker(_ request: API.RemoveBrokerRequest) async throws -> API.RemoveBrokerResponse {

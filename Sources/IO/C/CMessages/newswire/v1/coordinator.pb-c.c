@@ -3002,7 +3002,7 @@ const ProtobufCMessageDescriptor newswire__v1__drain_broker_request__descriptor 
   (ProtobufCMessageInit) newswire__v1__drain_broker_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__drain_broker_response__field_descriptors[3] =
+static const ProtobufCFieldDescriptor newswire__v1__drain_broker_response__field_descriptors[4] =
 {
   {
     "leaders_left",
@@ -3040,8 +3040,21 @@ static const ProtobufCFieldDescriptor newswire__v1__drain_broker_response__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "draining",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__DrainBrokerResponse, draining),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__drain_broker_response__field_indices_by_name[] = {
+  3,   /* field[3] = draining */
   0,   /* field[0] = leaders_left */
   1,   /* field[1] = replicas_left */
   2,   /* field[2] = replicas_stuck */
@@ -3049,7 +3062,7 @@ static const unsigned newswire__v1__drain_broker_response__field_indices_by_name
 static const ProtobufCIntRange newswire__v1__drain_broker_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor newswire__v1__drain_broker_response__descriptor =
 {
@@ -3059,7 +3072,7 @@ const ProtobufCMessageDescriptor newswire__v1__drain_broker_response__descriptor
   "Newswire__V1__DrainBrokerResponse",
   "newswire.v1",
   sizeof(Newswire__V1__DrainBrokerResponse),
-  3,
+  4,
   newswire__v1__drain_broker_response__field_descriptors,
   newswire__v1__drain_broker_response__field_indices_by_name,
   1,  newswire__v1__drain_broker_response__number_ranges,

@@ -424,10 +424,11 @@ struct  Newswire__V1__DrainBrokerResponse
   int32_t leaders_left;
   int32_t replicas_left;
   int32_t replicas_stuck;
+  protobuf_c_boolean draining;
 };
 #define NEWSWIRE__V1__DRAIN_BROKER_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__drain_broker_response__descriptor) \
-    , 0, 0, 0 }
+    , 0, 0, 0, 0 }
 
 
 struct  Newswire__V1__RemoveBrokerRequest
