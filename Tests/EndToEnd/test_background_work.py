@@ -143,3 +143,17 @@ def test_a_partition_that_has_been_used_takes_less_than_4_kb_once_it_is_idle(clu
     before = memory()
     use("many", count)
     until("the memory is given back", lambda: memory() - before < count * 4096)
+
+
+def test_writes_go_on_while_the_records_of_thousands_of_partitions_are_deleted(cluster):
+    count = 2000
+    cluster.create_topic("emptied", count)
+    cluster.create_topic("live")
+    requests = (broker.ProduceRequest(topic="emptied", partition=n, records=[types.Record(value=b"v")]) for n in range(count))
+    assert not any(answer.HasField("error") for answer in cluster.broker().ProduceStream(requests, timeout=60))
+    every = [broker.DeleteRecordsPartition(topic="emptied", partition=n, everything=True) for n in range(count)]
+    call = cluster.broker().DeleteRecords.future(broker.DeleteRecordsRequest(partitions=every), timeout=120)
+    until("the first deletion", lambda: log(cluster, "emptied").log_start_offset == 1)
+    write(cluster, "live", [types.Record(value=b"v")])
+    assert log(cluster, "emptied", count - 1).log_start_offset == 0, "the write has waited for all of them"
+    assert [answer.log_start_offset for answer in call.result().partitions] == [1] * count

@@ -13,3 +13,15 @@ public final class Latch: Sendable {
   /// Sets it for good.
   public func set() { flag.store(true, ordering: .releasing) }
 }
+
+/// Runs `body` with a latch that is set when the task is cancelled, for work that waits its turn on another thread.
+public func withCancellationLatch<Answer>(
+  _ body: (_ givenUp: Latch) async throws -> Answer
+) async rethrows -> Answer {
+  let givenUp = Latch()
+  return try await withTaskCancellationHandler {
+    try await body(givenUp)
+  } onCancel: {
+    givenUp.set()
+  }
+}

@@ -20,7 +20,8 @@ extension BrokerCalls {
       if let answer = listed[item] { return answer }
       return try await onLeader(
         place, context, API.Broker.listOffsets, API.ListOffsetsRequest(partitions: [item]),
-        local: { [self] in try await listOffset(item, place) }, remote: { try $0.partitions.first.orMissing(\.error) })
+        local: { [self] in try await listOffset(item, place, unless: $0) },
+        remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
       API.ListedOffset(
         topic: topic?.name.description ?? item.topic, topicID: topic?.id.bytes ?? item.topicID,
@@ -54,17 +55,6 @@ extension BrokerCalls {
         }
       }
       return await group.reduce(into: [:]) { $0.merge($1) { first, _ in first } }
-    }
-  }
-
-  private func listOffset(
-    _ item: API.ListOffsetsPartition, _ place: TopicPartition
-  ) async throws -> API.ListedOffset {
-    let givenUp = Latch()
-    return try await withTaskCancellationHandler {
-      try await listOffset(item, place, unless: givenUp)
-    } onCancel: {
-      givenUp.set()
     }
   }
 
@@ -112,7 +102,7 @@ extension BrokerCalls {
       }
       return try await onLeader(
         place, context, API.Broker.deleteRecords, API.DeleteRecordsRequest(partitions: [item]),
-        local: { [self] in try await deleteRecords(item, place) },
+        local: { [self] in try await deleteRecords(item, place, unless: $0) },
         remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
       API.DeletedRecords(
@@ -126,7 +116,7 @@ extension BrokerCalls {
   }
 
   private func deleteRecords(
-    _ item: API.DeleteRecordsPartition, _ place: TopicPartition
+    _ item: API.DeleteRecordsPartition, _ place: TopicPartition, unless givenUp: Latch
   ) async throws -> API.DeletedRecords {
     try await lanes.on(place) { partition, completion in
       let wanted: Offset?
@@ -136,7 +126,7 @@ extension BrokerCalls {
       case nil, .everything(false):
         throw Refusal(.invalidRequest, "the offset to delete up to is missing", field: "partitions.before")
       }
-      partition.deleteRecords(before: wanted) { result in
+      partition.lane.recordDeletions.add(of: partition, before: wanted, unless: givenUp) { result in
         completion(
           result.map { start in
             API.DeletedRecords(
@@ -182,12 +172,12 @@ extension BrokerCalls {
   /// Performs an idempotent operation on the partition's leader.
   private func onLeader<Request: Message, Response: Message, Answer: Sendable>(
     _ place: TopicPartition, _ context: CallContext, _ method: Method<Request, Response>, _ request: Request,
-    local: @escaping @Sendable () async throws -> Answer,
+    local: @escaping @Sendable (_ givenUp: Latch) async throws -> Answer,
     remote: @escaping @Sendable (Response) throws -> Answer
   ) async throws -> Answer {
     try await routing.route(
       context.ofPart, responsible: { () throws(Refusal) in try self.responsible(for: place) },
-      local: local
+      local: { try await withCancellationLatch(local) }
     ) { channel, options in
       try await channel.respond(method, request, options: options).map(remote)
     }

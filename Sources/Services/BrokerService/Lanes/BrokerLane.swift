@@ -53,6 +53,7 @@ final class BrokerLane {
   let readAhead = ReadAhead()
   let produceSpares = ProduceSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)
+  let recordDeletions = RecordDeletions()
   /// `turn` at the last visits. If it is still the same, there has been no produce request.
   private var visitedAtTurn = 0
   private var awaited = Slots<any AwaitedProduce>()
