@@ -206,6 +206,25 @@ struct OffsetTests {
     #expect(compacted(harness.log).allSatisfy { if case .fenced = $0 { true } else { false } })
   }
 
+  @Test("old offsets are kept although only the first records of the last member's departure were written")
+  func halfWrittenDeparture() throws {
+    var before = try Harness()
+    var member = Client("a")
+    try member.beat(&before)
+    before.time = Timestamp(before.time.rawValue - 8 * 86_400_000)
+    _ = try commit(&before, member, [(0, 5)])
+    before.time = try Harness().time
+    let written = before.log.count
+    try member.beat(&before, .leave)
+    for count in written...before.log.count {
+      let log = before.log.prefix(count) + [.fenced(ShardEpoch(2), by: GroupCoordinatorID(1))]
+      var after = try Harness(log: Array(log), epoch: ShardEpoch(2))
+      after.write()
+      after.pass(.seconds(3600))
+      #expect(try fetch(&after, [0]) == [5], "after \(count - written) records")
+    }
+  }
+
   @Test("the offsets of a deleted topic are forgotten; those of one that is merely not known yet are not")
   func deletedTopics() throws {
     var harness = try Harness()

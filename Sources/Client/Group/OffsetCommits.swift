@@ -179,8 +179,10 @@ final class OffsetCommits {
     _ partitions: [TopicPartition], attempt: Int = 1,
     _ done: @escaping @Sendable (Result<Fetched, NewswireError>) -> Void
   ) {
-    guard partitions.count <= Self.partitionsMax else {
-      let (first, rest) = (Array(partitions[..<Self.partitionsMax]), Array(partitions[Self.partitionsMax...]))
+    // Each offset may come with 4 KiB of metadata, and the answer must fit into a message.
+    let countMax = 900
+    guard partitions.count <= countMax else {
+      let (first, rest) = (Array(partitions[..<countMax]), Array(partitions[countMax...]))
       let me = LoopBound(self, on: session.loop)
       return fetch(first) { result in
         guard case .success(let before) = result else { return done(result) }

@@ -70,6 +70,12 @@ struct ActiveShard: Sendable {
         watchRevocation(of: key)
       }
       rebalanceIfTopicsChanged(id)
+      // Only half of the last member's departure was written. Its offsets would expire as if it had never been there.
+      if let group = table.groups[id], group.members.isEmpty, group.metadata.epoch != .zero,
+        group.metadata.emptySince == nil
+      {
+        rebalance(id)
+      }
     }
     deadlines.set(.expiry, to: instant + min(policy.expiryInterval, .seconds(60)))
     flush(into: &effects)

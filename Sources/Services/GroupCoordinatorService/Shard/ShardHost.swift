@@ -28,6 +28,7 @@ final class ShardHost {
   private var completions: [RequestToken: Completion] = [:]
   private var nextToken: UInt64 = 0
   private var pending: [(records: [GroupRecord], id: WriteID)] = []
+  private var pendingRecordsCount = 0
   private var isWriting = false
   private var lastWritten = WriteID(0)
   /// The writer of the current loading, once its fence is in the log.
@@ -42,6 +43,7 @@ final class ShardHost {
   private static let reloadAfter = Duration.milliseconds(200)
   /// The maximum number of pending calls, not counting heartbeats that are held until something changes.
   private static let requestsMax = 10_000
+  private static let pendingRecordsMax = 100_000
   /// The maximum number of records combined into one write.
   private static let recordsPerWriteMax = 2_000
 
@@ -64,7 +66,7 @@ final class ShardHost {
   /// Starts loading the shard.
   func open() {
     generation += 1
-    pending = []
+    (pending, pendingRecordsCount) = ([], 0)
     isWriting = false
     writer = nil
     core = GroupShard(index: log.shard, epoch: epoch, owner: owner, topics: topics, policy: policy)
@@ -87,6 +89,11 @@ final class ShardHost {
     let token = RequestToken(nextToken)
     guard completions.count - core.heldCount < Self.requestsMax else {
       completion(.failure(Refusal(.resourceExhausted, "shard \(log.shard) has \(Self.requestsMax) pending calls")))
+      return token
+    }
+    // The records of a call stay when it is cancelled. Heartbeats add few, and members must not be lost over commits.
+    guard pendingRecordsCount < Self.pendingRecordsMax || request.isHeartbeat else {
+      completion(.failure(Refusal(.resourceExhausted, "the log of shard \(log.shard) is behind")))
       return token
     }
     completions[token] = completion
@@ -121,7 +128,9 @@ final class ShardHost {
     core.handle(event, at: loop.now, time: wallClock(), into: &effects)
     for effect in effects {
       switch effect {
-      case .append(let records, let id): pending.append((records, id))
+      case .append(let records, let id):
+        pending.append((records, id))
+        pendingRecordsCount += records.count
       case .reply(let token, let result):
         if case .failure = result { metrics.refusals.add() }
         completions.removeValue(forKey: token)?(result)
@@ -146,7 +155,7 @@ final class ShardHost {
   private func writeNext() {
     guard !isWriting, !isClosed, let first = pending.first else { return }
     if case .fenced? = first.records.first {
-      pending.removeFirst()
+      pendingRecordsCount -= pending.removeFirst().records.count
       return load(first.records)
     }
     var records: [GroupRecord] = []
@@ -154,7 +163,7 @@ final class ShardHost {
     while let next = pending.first, records.isEmpty || records.count + next.records.count <= Self.recordsPerWriteMax {
       records += next.records
       last = next.id
-      pending.removeFirst()
+      pendingRecordsCount -= pending.removeFirst().records.count
     }
     guard let writer else { preconditionFailure("a shard writes before its fence stands") }
     isWriting = true
@@ -240,7 +249,7 @@ final class ShardHost {
   private func reload(after refusal: Refusal) {
     generation += 1
     // Pending writes depend on a write that may have failed.
-    pending = []
+    (pending, pendingRecordsCount) = ([], 0)
     // Or `confirm` would fail with it again and again, and put off the loading each time.
     writer = nil
     metrics.reloads.add()
@@ -258,4 +267,8 @@ final class ShardHost {
   private static func refusal(_ error: any Error) -> Refusal {
     (error as? Refusal) ?? Refusal(.coordinatorNotAvailable, "\(error)")
   }
+}
+
+extension GroupRequest {
+  fileprivate var isHeartbeat: Bool { if case .heartbeat = self { true } else { false } }
 }
