@@ -10,7 +10,7 @@ import uuid
 import grpc
 import pytest
 
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, coordinator, groups, metadata, types
 from Interop import protos
 
@@ -244,3 +244,24 @@ def test_an_older_copy_of_a_brokers_disk_does_not_lead(tmp_path):
 
 def every():
     return metadata.DescribeClusterRequest()
+
+
+def test_a_group_coordinator_that_knows_no_metadata_yet_does_not_deny_that_there_are_groups(tmp_path):
+    with Cluster(tmp_path) as own:
+        suspend(own.pid("coordinator-1"))
+        try:
+            end(own, "group-coordinator-1")
+            with pytest.raises(grpc.RpcError):
+                own.groups().ListGroups(groups.ListGroupsRequest(), timeout=4, wait_for_ready=True)
+        finally:
+            os.kill(own.pid("coordinator-1"), signal.SIGCONT)
+
+
+def test_producers_that_begin_together_share_one_block_of_ids(cluster):
+    end(cluster, "broker-1")
+    until("the broker's return", cluster.is_serving)
+    request = broker.AllocateProducerRequest()
+    first = max(call.result().producer_id for call in [cluster.broker().AllocateProducer.future(request, timeout=20, wait_for_ready=True) for _ in range(200)])
+    end(cluster, "broker-1")
+    until("the broker's return", cluster.is_serving)
+    assert 0 < again(cluster.broker().AllocateProducer, request).producer_id - first <= 1000

@@ -9,6 +9,8 @@ internal import SegmentedLog
 
 extension BrokerCalls {
   private static let pageMax = 1000
+  /// A page ends with the log that takes it beyond this many segments, so that it fits into a message.
+  private static let segmentsPerPageMax = 50_000
 
   /// `DescribeLogs`: describes the replicas and folders of this broker.
   func describeLogs(_ request: API.DescribeLogsRequest) async throws -> API.DescribeLogsResponse {
@@ -29,8 +31,13 @@ extension BrokerCalls {
     if let summed, !logs.isEmpty, logs[0].error == nil { logs[0].checksum = await summed.perform(on: lanes) }
     let start = try Self.start(request.pageToken)
     let rest = logs.drop { log in start.map { ($0.topic, $0.partition) >= (log.topic, log.partition) } ?? false }
-    let page = Array(rest.prefix(size))
-    let token = rest.count > size ? page.last.map { "\($0.partition) \($0.topic)" } : nil
+    var segmentsCount = 0
+    let page = Array(
+      rest.prefix(size).prefix { log in
+        defer { segmentsCount += log.segments.count }
+        return segmentsCount <= Self.segmentsPerPageMax
+      })
+    let token = rest.count > page.count ? page.last.map { "\($0.partition) \($0.topic)" } : nil
     return API.DescribeLogsResponse(
       brokerID: id.rawValue, folders: folders.descriptions(health), logs: page, nextPageToken: token ?? "")
   }
@@ -54,7 +61,7 @@ extension BrokerCalls {
 
   private static func start(_ token: String) throws(Refusal) -> (topic: String, partition: Int32)? {
     guard !token.isEmpty else { return nil }
-    let parts = token.split(separator: " ", maxSplits: 1)
+    let parts = token.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, let partition = Int32(parts[0]) else {
       throw Refusal(.invalidRequest, "page_token is invalid", field: "page_token")
     }

@@ -9,6 +9,8 @@ final class ProducerIDs: Sendable {
   private struct State {
     var epoch: Int64?
     var block: Range<Int64> = 0..<0
+    /// The request for the next block, which all callers share: each is a record in the metadata log.
+    var taking: Task<Void, any Error>?
   }
 
   private static let timeout = Duration.seconds(10)
@@ -35,7 +37,19 @@ final class ProducerIDs: Sendable {
       guard let epoch else {
         throw Refusal(.coordinatorNotAvailable, "this broker is not registered yet")
       }
-      try await takeBlock(epoch)
+      try await sharedTaking(epoch)?.value
+    }
+  }
+
+  /// Nil if a block has arrived meanwhile.
+  private func sharedTaking(_ epoch: Int64) -> Task<Void, any Error>? {
+    state.withLock { state in
+      guard state.block.isEmpty, state.taking == nil else { return state.taking }
+      state.taking = Task {
+        defer { self.state.withLock { $0.taking = nil } }
+        try await takeBlock(epoch)
+      }
+      return state.taking
     }
   }
 
@@ -53,8 +67,6 @@ final class ProducerIDs: Sendable {
     guard response.firstProducerID >= 0, response.count > 0, !overflow else {
       throw Refusal(.internal, "the coordinator returned no producer ids")
     }
-    state.withLock { state in
-      if state.block.isEmpty { state.block = response.firstProducerID..<end }
-    }
+    state.withLock { $0.block = response.firstProducerID..<end }
   }
 }

@@ -22,6 +22,8 @@ struct RunningNode: Sendable {
   private static let renewalTime = Duration.seconds(30 * 86_400)
   /// How long the service may take to close its files.
   private static let closeMax = Duration.seconds(10)
+  /// The time for handing over to other nodes, however short the grace for running calls is.
+  private static let leaveMin = Duration.seconds(3)
 
   private let kind: NodeKind
   /// The environment passed to the service.
@@ -143,24 +145,27 @@ struct RunningNode: Sendable {
     environment.health.shutDown()
     for server in servers { server.stopListening() }
     let grace = environment.configuration.value(NodeKeys.shutdownGrace)
-    ServiceManager.extendTimeout(by: grace + Self.lastWords + Self.closeMax + .seconds(5))
-    let end = monotonicNow() + grace
-    await part("leave", until: end) { await service.leave() }
+    ServiceManager.extendTimeout(by: max(grace, Self.leaveMin) + Self.lastWords + Self.closeMax + .seconds(5))
+    let began = monotonicNow()
+    await part("leave", until: began + max(grace, Self.leaveMin)) { await service.leave() }
     environment.view.endWaiting()
+    let end = max(began + grace, monotonicNow())
     await part("drain", until: end + Self.lastWords) { [servers] in
       await withTaskGroup(of: Void.self) { group in
         for server in servers { group.addTask { await server.shutdown(grace: max(end - monotonicNow(), .zero)) } }
       }
     }
-    await part("close", until: monotonicNow() + Self.closeMax) { await service.stop() }
-    environment.loops.stop()
+    // A loop that waits for a hanging disk would never end.
+    if await part("close", until: monotonicNow() + Self.closeMax, { await service.stop() }) { environment.loops.stop() }
     environment.logger.info("stopped", [:])
   }
 
-  /// Runs one step of the shutdown. If it misses its deadline, it is logged and left behind.
-  private func part(_ name: String, until end: Instant, _ body: @escaping @Sendable () async -> Void) async {
-    guard await !finishes(within: end - monotonicNow(), body) else { return }
+  /// Runs one step of the shutdown. If it misses its deadline, it is logged and left behind, and the result is false.
+  @discardableResult
+  private func part(_ name: String, until end: Instant, _ body: @escaping @Sendable () async -> Void) async -> Bool {
+    if await finishes(within: end - monotonicNow(), body) { return true }
     environment.logger.warning("stopping takes too long, going on", ["part": "\(name)"])
+    return false
   }
 
   private func reloadCertificates() {
