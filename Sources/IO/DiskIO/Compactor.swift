@@ -39,6 +39,11 @@ public final class Compactor: Sendable {
   private let giveUp = Mutex<(@Sendable () -> Void)?>(nil)
   private let thread = Mutex<NamedThread?>(nil)
   private static let progressEvery = Duration.milliseconds(200)
+  /// Small logs are compacted faster than the disk writes their manifests. Thousands of those would form one group, and
+  /// no write would be acknowledged until it is done.
+  private static let logsAheadMax = 32
+  /// How long to wait for the disk. It may hang, and the next logs may be on another one.
+  private static let patience = Duration.seconds(1)
 
   /// Creates a compactor and starts its thread.
   public init(_ settings: Settings, codecs: RecordCodecs) {
@@ -46,7 +51,14 @@ public final class Compactor: Sendable {
     self.codecs = codecs
     let started = NamedThread("compaction") { [weak self, requests] in
       newswire_yield_to_others()
-      while let all = requests.takeAll() { for request in all { self?.clean(request) } }
+      var count = 0
+      while let all = requests.takeAll() {
+        for request in all {
+          self?.clean(request)
+          count += 1
+          if count.isMultiple(of: Self.logsAheadMax) { self?.waitForCheckpoint(of: request.log) }
+        }
+      }
     }
     thread.withLock { $0 = started }
   }
@@ -82,6 +94,11 @@ public final class Compactor: Sendable {
     } catch { failure = error }
     run.endedAt = wallClock()
     request.log.execute { [run, failure] log in log.compactionEnded(run, failure) }
+  }
+
+  private func waitForCheckpoint(of log: LoopBound<PartitionLog>) {
+    let end = monotonicNow() + Self.patience
+    while monotonicNow() < end, ask(log, { $0.isCheckpointing }) == true { rest(.milliseconds(5)) }
   }
 
   /// Makes one pass over the log. Returns false if the log has changed in the meantime or the compactor is stopping.
