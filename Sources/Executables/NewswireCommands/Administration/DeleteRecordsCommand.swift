@@ -5,6 +5,7 @@ internal import NewswireClient
 enum DeleteRecordsCommand {
   private static let choice = CommandArgument("TOPIC[:N,…]", .topicChoice, help: "a topic, or some of its partitions")
   private static let before = CommandOption("before", .startPosition, help: "the first record to keep; end keeps none")
+  private static let partitionsAtOnce = 1000
 
   static let command = Command(
     "delete-records", summary: "delete the records before an offset or a time",
@@ -22,7 +23,7 @@ enum DeleteRecordsCommand {
       )
       let starts = try await offsets(.earliest, of: partitions, client)
       var firsts = try await firstsToKeep(at: place, starts: starts, client)
-      if !isDry { firsts = try await client.admin.deleteRecords(firsts.mapValues { .offset($0) }) }
+      if !isDry { firsts = try await delete(before: firsts, client) }
       var table = Table([("PARTITION", .left), ("FIRST OFFSET", .right), (isDry ? "WOULD BE" : "IS NOW", .right)])
       for partition in partitions { table.add("\(partition)", shown(starts[partition]), shown(firsts[partition])) }
       try arguments.show(
@@ -62,6 +63,20 @@ enum DeleteRecordsCommand {
       }
       return starts.mapValues { max($0, offset) }
     }
+  }
+
+  /// Deletes in parts, each of which ends well within a call's time. Returns the new first offsets.
+  private static func delete(
+    before firsts: [TopicPartition: Int64], _ client: NewswireClient
+  ) async throws -> [TopicPartition: Int64] {
+    var (left, done) = (firsts.sorted { $0.key < $1.key }[...], [TopicPartition: Int64]())
+    while case let part = left.prefix(partitionsAtOnce), !part.isEmpty {
+      if !done.isEmpty { StandardStreams.warn("\(done.count) of \(firsts.count) partitions are done") }
+      let bounds = Dictionary(uniqueKeysWithValues: part.map { ($0.key, DeletionBound.offset($0.value)) })
+      done.merge(try await client.admin.deleteRecords(bounds)) { $1 }
+      left = left.dropFirst(part.count)
+    }
+    return done
   }
 
   /// Leaves out the partitions in which nothing matches.
