@@ -31,6 +31,11 @@ def write(cluster, topic, records, partition=0):
     return cluster.broker().Produce(request, timeout=30).partitions[0]
 
 
+def write_to_each(cluster, topic, count):
+    requests = (broker.ProduceRequest(topic=topic, partition=n, records=[types.Record(value=b"v")]) for n in range(count))
+    assert not any(answer.HasField("error") for answer in cluster.broker().ProduceStream(requests, timeout=60))
+
+
 def log(cluster, topic, partition=0):
     request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic, partitions=[partition])])
     return cluster.broker().DescribeLogs(request, timeout=10).logs[0]
@@ -40,8 +45,7 @@ def test_writes_go_on_while_thousands_of_partitions_expire(cluster):
     count = 2000
     cluster.create_topic("expiring", count)
     cluster.create_topic("live")
-    requests = (broker.ProduceRequest(topic="expiring", partition=n, records=[types.Record(value=b"v")]) for n in range(count))
-    assert not any(answer.HasField("error") for answer in cluster.broker().ProduceStream(requests, timeout=60))
+    write_to_each(cluster, "expiring", count)
     assert cluster.run("topics", "alter", "expiring", "-c", "retention.ms=1").returncode == 0
     first_page = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic="expiring")], page_size=1000)
     seen = set()
@@ -149,11 +153,16 @@ def test_writes_go_on_while_the_records_of_thousands_of_partitions_are_deleted(c
     count = 2000
     cluster.create_topic("emptied", count)
     cluster.create_topic("live")
-    requests = (broker.ProduceRequest(topic="emptied", partition=n, records=[types.Record(value=b"v")]) for n in range(count))
-    assert not any(answer.HasField("error") for answer in cluster.broker().ProduceStream(requests, timeout=60))
     every = [broker.DeleteRecordsPartition(topic="emptied", partition=n, everything=True) for n in range(count)]
-    call = cluster.broker().DeleteRecords.future(broker.DeleteRecordsRequest(partitions=every), timeout=120)
-    until("the first deletion", lambda: log(cluster, "emptied").log_start_offset == 1)
-    write(cluster, "live", [types.Record(value=b"v")])
-    assert log(cluster, "emptied", count - 1).log_start_offset == 0, "the write has waited for all of them"
-    assert [answer.log_start_offset for answer in call.result().partitions] == [1] * count
+
+    def is_overtaken(end):
+        write_to_each(cluster, "emptied", count)
+        call = cluster.broker().DeleteRecords.future(broker.DeleteRecordsRequest(partitions=every), timeout=120)
+        until("the first deletion", lambda: log(cluster, "emptied").log_start_offset == end)
+        write(cluster, "live", [types.Record(value=b"v")])
+        last = log(cluster, "emptied", count - 1).log_start_offset
+        assert [answer.log_start_offset for answer in call.result().partitions] == [end] * count
+        return last < end
+
+    # On a fast disk, all of them may be done before the write is sent.
+    assert any(is_overtaken(end) for end in range(1, 6)), "the write has waited for all of them"

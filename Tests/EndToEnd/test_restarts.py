@@ -247,21 +247,27 @@ def every():
 
 
 def test_a_group_coordinator_that_knows_no_metadata_yet_does_not_deny_that_there_are_groups(tmp_path):
+    def refusal(cluster):
+        with pytest.raises(grpc.RpcError) as caught:
+            cluster.groups().ListGroups(groups.ListGroupsRequest(), timeout=2, wait_for_ready=True)
+        return caught.value.details()
+
     with Cluster(tmp_path) as own:
         suspend(own.pid("coordinator-1"))
         try:
             end(own, "group-coordinator-1")
-            with pytest.raises(grpc.RpcError):
-                own.groups().ListGroups(groups.ListGroupsRequest(), timeout=4, wait_for_ready=True)
+            until("its refusal", lambda: "has not heard from a coordinator" in refusal(own))
         finally:
             os.kill(own.pid("coordinator-1"), signal.SIGCONT)
 
 
-def test_producers_that_begin_together_share_one_block_of_ids(cluster):
-    end(cluster, "broker-1")
-    until("the broker's return", cluster.is_serving)
-    request = broker.AllocateProducerRequest()
-    first = max(call.result().producer_id for call in [cluster.broker().AllocateProducer.future(request, timeout=20, wait_for_ready=True) for _ in range(200)])
-    end(cluster, "broker-1")
-    until("the broker's return", cluster.is_serving)
-    assert 0 < again(cluster.broker().AllocateProducer, request).producer_id - first <= 1000
+def test_producers_that_begin_together_share_one_block_of_ids(cluster, topic):
+    def ids_after_a_restart(count):
+        end(cluster, "broker-1")
+        # Once it takes a write, it is registered.
+        produce(cluster, topic, b"v")
+        calls = [cluster.broker().AllocateProducer.future(broker.AllocateProducerRequest(), timeout=20) for _ in range(count)]
+        return [call.result().producer_id for call in calls]
+
+    together = ids_after_a_restart(200)
+    assert 0 < ids_after_a_restart(1)[0] - max(together) <= 1000

@@ -1,3 +1,4 @@
+internal import DiskIO
 internal import Model
 internal import Runtime
 
@@ -6,7 +7,9 @@ internal import Runtime
 /// Each deletion writes a manifest, and perhaps a new segment. One call can name 10,000 partitions, and no write would be
 /// acknowledged until the disk has done all of that.
 final class RecordDeletions {
-  /// How long a deletion keeps its turn. It also waits for followers, and those may hang.
+  /// A deletion also waits for followers, which may be missing. It keeps its turn only while its own disk is at work, which
+  /// is checked this often, and no longer than `patience`: the disk may hang.
+  private static let check = Duration.milliseconds(100)
   private static let patience = Duration.seconds(1)
 
   private let turns = Turns(atOnce: 64)
@@ -22,9 +25,15 @@ final class RecordDeletions {
         return completion(.failure(Refusal(.deadlineExceeded, "the call was given up before its turn")))
       }
       var endTurn = Optional(done)
-      let timer = partition.lane.loop.schedule(after: Self.patience) { endTurn.take()?() }
+      let loop = partition.lane.loop
+      let end = loop.now + Self.patience
+      func watch() {
+        loop.schedule(after: Self.check) {
+          if endTurn != nil, partition.log.isCheckpointing, loop.now < end { watch() } else { endTurn.take()?() }
+        }
+      }
+      watch()
       partition.deleteRecords(before: offset) { result in
-        timer.cancel()
         endTurn.take()?()
         completion(result)
       }
