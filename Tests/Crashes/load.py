@@ -4,6 +4,7 @@ There are three kinds of writers, one for each service: for records, topics and 
 """
 
 import hashlib
+import math
 import random
 import threading
 import time
@@ -39,6 +40,7 @@ class Load:
         self.broken = []
         self.is_prepared = False
         self.stopping = threading.Event()
+        self.paused_from = math.inf
         self.lock = threading.Lock()
         chance = random.Random(seed)
         self.threads = [
@@ -69,6 +71,9 @@ class Load:
 
     def repeat(self, write, chance):
         while not self.stopping.is_set():
+            if time.monotonic() > self.paused_from:
+                time.sleep(0.02)
+                continue
             try:
                 write(chance)
             except grpc.RpcError as error:
@@ -160,12 +165,17 @@ class Load:
             created = dict(self.created)
             committed = dict(self.committed)
         end = time.monotonic() + patience
-        for check, promised in [
-            (self.verify_topics, created),
-            (self.verify_records, acknowledged),
-            (self.verify_offsets, committed),
-        ]:
-            self.until_answered(check, promised, end)
+        # The writers go on for only a second. Otherwise each check would add a share to what the next one has to read.
+        self.paused_from = time.monotonic() + 1
+        try:
+            for check, promised in [
+                (self.verify_topics, created),
+                (self.verify_records, acknowledged),
+                (self.verify_offsets, committed),
+            ]:
+                self.until_answered(check, promised, end)
+        finally:
+            self.paused_from = math.inf
         return (
             f"{len(acknowledged)} records, {len(created)} topics and {sum(committed.values())} commits are there, "
             f"{digest(acknowledged)}"
