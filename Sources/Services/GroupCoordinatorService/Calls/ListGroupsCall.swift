@@ -81,11 +81,8 @@ extension GroupCalls {
 
   /// The groups in this node's own shards. All of them must have been loaded.
   private func ownGroups(_ question: ListGroups, in image: MetadataImage) async throws -> [API.GroupListing] {
-    guard image.cluster != nil else {
-      throw Refusal(.coordinatorNotAvailable, "this node has not heard from a coordinator yet")
-    }
     var groups: [GroupListing] = []
-    for (number, state) in image.groupShards.enumerated() where state.owner?.rawValue == name.number {
+    for (number, state) in try image.unlessEmpty().groupShards.enumerated() where state.owner?.rawValue == name.number {
       guard let shard = shards.shard(PartitionIndex(Int32(number))) else {
         throw Refusal(.notGroupCoordinator, "the owner of shard \(number) is changing")
       }

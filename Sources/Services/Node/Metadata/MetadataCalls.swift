@@ -1,6 +1,6 @@
-internal import ClusterMetadata
+public import ClusterMetadata
 internal import Messages
-internal import Model
+public import Model
 public import Transport
 
 /// The `newswire.v1.Metadata` service, which every node answers from its own copy of the metadata.
@@ -21,21 +21,14 @@ public struct MetadataCalls: Sendable {
   /// Registers the calls for one listener. Callers are told the addresses of that listener.
   public func register(on router: inout Router, listener: String) {
     router.unary(NewswireV1.Metadata.describeCluster) { [view] request, context in
-      try refuseEmpty(view.image).clusterDescription(listener: listener)
+      try view.image.unlessEmpty().clusterDescription(listener: listener)
     }
     router.unary(NewswireV1.Metadata.describeTopics) { [view] request, context in
-      try describeTopics(request, in: refuseEmpty(view.image))
+      try describeTopics(request, in: view.image.unlessEmpty())
     }
     router.serverStreaming(NewswireV1.Metadata.watchTopics) { [self] request, writer, context in
       try await watchTopics(request, listener: listener) { try await writer.write($0) }
     }
-  }
-
-  private func refuseEmpty(_ image: MetadataImage) throws(Refusal) -> MetadataImage {
-    guard image.cluster != nil else {
-      throw Refusal(.coordinatorNotAvailable, "this node has not heard from a coordinator yet")
-    }
-    return image
   }
 
   private func describeTopics(
@@ -102,5 +95,15 @@ public struct MetadataCalls: Sendable {
       isFirst = false
       image = try await view.image(after: image.endOffset)
     }
+  }
+}
+
+extension MetadataImage {
+  /// This image, to answer a call from. Throws if no metadata has arrived yet: the answer would deny what exists.
+  public func unlessEmpty() throws(Refusal) -> MetadataImage {
+    guard cluster != nil else {
+      throw Refusal(.coordinatorNotAvailable, "this node has not heard from a coordinator yet")
+    }
+    return self
   }
 }
