@@ -29,6 +29,7 @@ func library(_ name: String, pkgConfig: String?, apt: String, in layer: String =
 
 let systemLibraries: [Target] = [
   library("CISAL", pkgConfig: "libisal", apt: "libisal-dev", in: "Core/C"),
+  .systemLibrary(name: "CPrefetch", path: "Sources/Core/C/CPrefetch"),
   library("CUV", pkgConfig: "libuv", apt: "libuv1-dev"),
   library("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
   library("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
@@ -46,7 +47,7 @@ let systemLibraries: [Target] = [
 /// Decisions only: no I/O, no clock, no async, no Foundation, no logging.
 let core: [Target] = [
   target("Model", in: "Core"),
-  target("RecordBatch", in: "Core", ["Model", "CISAL"]),
+  target("RecordBatch", in: "Core", ["Model", "CISAL", "CPrefetch"]),
   target("SegmentedLog", in: "Core", ["Model", "RecordBatch"]),
   target("Partition", in: "Core", ["Model", "RecordBatch", "SegmentedLog"]),
   target("ClusterMetadata", in: "Core", ["Model"]),
@@ -107,7 +108,7 @@ let services: [Target] = [
 let client: [Target] = [
   .target(
     name: "NewswireClient",
-    dependencies: ["Model", "Bytes", "RecordBatch", "Compression", "Messages", "Runtime", "Transport", "CShims"],
+    dependencies: ["Model", "Bytes", "RecordBatch", "Compression", "Messages", "Runtime", "Transport", "CPrefetch"],
     path: "Sources/Client", swiftSettings: swiftSettings)
 ]
 

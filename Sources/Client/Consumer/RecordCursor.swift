@@ -1,5 +1,4 @@
 internal import Bytes
-internal import CShims
 internal import Compression
 internal import Model
 internal import RecordBatch
@@ -9,9 +8,6 @@ struct RecordCursor {
   /// The record batch being read, with the memory that contains its records. A class, so that it is not
   /// copied for each of them.
   private final class Opened {
-    /// How many records ahead memory is prefetched.
-    private static let prefetchDistance = 12
-
     private let block: ByteSlice
     private let records: UnsafeRawBufferPointer
     let header: RecordBatchHeader
@@ -25,15 +21,7 @@ struct RecordCursor {
     }
 
     @inline(__always)
-    func next() throws(RecordBatchError) -> RecordView? {
-      let start = reader.position
-      let record = try reader.next()
-      // Another core has received these bytes, and each record's position depends on the one before, so each would
-      // wait for memory. Records are often of the same size.
-      let ahead = start + (reader.position - start) * Self.prefetchDistance
-      if ahead < records.count { newswire_prefetch(records.baseAddress?.advanced(by: ahead)) }
-      return record
-    }
+    func next() throws(RecordBatchError) -> RecordView? { try reader.next() }
 
     @inline(__always)
     func lend(_ record: RecordView) -> LentRecord {

@@ -1,5 +1,5 @@
 internal import Bytes
-internal import CShims
+internal import CPrefetch
 internal import Model
 internal import RecordBatch
 
@@ -131,14 +131,14 @@ struct PartitionQueue {
       return false
     }
     nextNumber += 1
-    prefetch(after: start + open!.writer.sizeInBytes, count: value?.count ?? 0)
+    Self.prefetch(after: memory.baseAddress! + open!.writer.sizeInBytes, count: value?.count ?? 0)
     return true
   }
 
   /// Loads the memory for the next records while the caller prepares them. It has long left the processor's cache.
-  private func prefetch(after end: Int, count: Int) {
-    let ahead = chunk!.base + end + Self.prefetchBytes
-    for line in stride(from: -min(count, Self.prefetchBytes), to: 0, by: 64) { newswire_prefetch(ahead + line) }
+  private static func prefetch(after end: UnsafeMutableRawPointer, count: Int) {
+    let ahead = end + prefetchBytes
+    for line in stride(from: -min(count, prefetchBytes), to: 0, by: 64) { newswire_prefetch(ahead + line) }
   }
 
   private mutating func makeChunk(

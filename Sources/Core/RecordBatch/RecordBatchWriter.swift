@@ -85,6 +85,7 @@ public struct RecordBatchWriter: Hashable, Sendable {
     return header
   }
 
+  @inline(__always)
   private static func encodedSize(_ count: Int?) -> Int {
     if let count { Varint.byteCount(Int64(count)) + count } else { 1 }
   }
@@ -102,7 +103,7 @@ private struct RecordCursor {
 
   @inline(__always)
   mutating func write(_ value: Int64) {
-    var rest = UInt64(bitPattern: (value << 1) ^ (value >> 63))
+    var rest = Varint.unsigned(value)
     while rest >= 0x80 {
       write(UInt8(truncatingIfNeeded: rest) | 0x80)
       rest >>= 7

@@ -1,3 +1,4 @@
+internal import CPrefetch
 public import Model
 
 /// A record in a batch, as ranges within the uncompressed records block. Nothing is copied.
@@ -28,6 +29,9 @@ public struct RecordHeaderView: Sendable {
 ///
 /// Validates lengths, counts and offsets as it goes and allocates nothing, so it is safe on untrusted input.
 public struct RecordReader {
+  /// How many records ahead memory is prefetched.
+  private static let prefetchDistance = 12
+
   private var parser: RecordParser
   private let recordsCount: Int32
   private let isCompacted: Bool
@@ -45,10 +49,10 @@ public struct RecordReader {
   public var position: Int { parser.position }
 
   /// Returns the next record; nil at the end. Throws if there are extra bytes after the last record.
+  @inline(__always)
   public mutating func next() throws(RecordBatchError) -> RecordView? {
     guard index < recordsCount else {
-      let left = parser.end - parser.position
-      guard left == 0 else { throw .invalidRecord(index: Int(index), .trailingBytes(left)) }
+      guard parser.left == 0 else { throw .invalidRecord(index: Int(index), .trailingBytes(parser.left)) }
       return nil
     }
     do {
@@ -60,12 +64,14 @@ public struct RecordReader {
     }
   }
 
+  @inline(__always)
   private mutating func parse() throws(RecordFault) -> RecordView {
-    let length = try parser.varint()
-    guard length >= 0 else { throw .impossibleLength(Int64(length)) }
-    guard Int(length) <= parser.end - parser.position else { throw .cutShort }
-    var body = RecordParser(bytes: parser.bytes, position: parser.position, end: parser.position + Int(length))
-    parser.position = body.end
+    let start = parser.position
+    let whole = try parser.skip(try parser.varint())
+    var body = RecordParser(bytes: parser.bytes, position: whole.lowerBound, end: whole.upperBound)
+    // Each record's position depends on the one before, so each would wait for memory. Often they are of the same size.
+    newswire_prefetch(
+      parser.bytes.baseAddress?.advanced(by: start &+ (whole.upperBound &- start) &* Self.prefetchDistance))
 
     _ = try body.byte()
     let timestampDelta = try body.varlong()
@@ -78,7 +84,7 @@ public struct RecordReader {
     let value = try body.run()
     let headersCount = try body.varint()
     // Each header takes at least two bytes.
-    guard headersCount >= 0, Int(headersCount) <= (body.end - body.position) / 2 else {
+    guard headersCount >= 0, Int(headersCount) <= body.left / 2 else {
       throw .impossibleLength(Int64(headersCount))
     }
     let headersStart = body.position
@@ -86,9 +92,7 @@ public struct RecordReader {
       guard try body.run() != nil else { throw .headerWithoutKey }
       _ = try body.run()
     }
-    guard body.position == body.end else {
-      throw .lengthMismatch(stated: Int(length), used: Int(length) - (body.end - body.position))
-    }
+    guard body.left == 0 else { throw .lengthMismatch(stated: whole.count, used: whole.count - body.left) }
     offsetDeltaMin = offsetDelta + 1
     return RecordView(
       offsetDelta: offsetDelta, timestampDelta: timestampDelta, key: key, value: value,

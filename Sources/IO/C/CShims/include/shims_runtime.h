@@ -48,7 +48,4 @@ size_t newswire_read_cached(int fd, int64_t offset, void *target, size_t count);
 /// no longer, its parent.
 int newswire_end_with_parent(int parent, int signal);
 
-/// Asks the processor to load this address into its cache, without waiting. The address need not be valid.
-static inline void newswire_prefetch(const void *address) { __builtin_prefetch(address); }
-
 #endif
