@@ -31,6 +31,7 @@ struct ProduceScheduler {
   }
 
   private struct Lane {
+    let broker: Int32
     var inFlight = 0
     /// The total size of all requests in flight.
     var bytes = 0
@@ -49,8 +50,10 @@ struct ProduceScheduler {
   let windowMax: Int
   let retry: RetryRules
   private var windows: [ProduceWindow] = []
-  private var lanes: [Int32: Lane] = [:]
-  private var turns = Queue<Int32>()
+  /// One for each broker. They are few, and searching is faster than hashing.
+  private var lanes: [Lane] = []
+  /// Indexes of `lanes`.
+  private var turns = Queue<Int>()
   private var nextNumber: ProduceWindow.Number = 0
   /// Partitions that have something to send but no leader.
   private var orphans: Set<Slot> = []
@@ -67,7 +70,7 @@ struct ProduceScheduler {
   private var isNumbered: Bool { windowMax > 1 }
 
   /// The number of requests in flight.
-  var inFlight: Int { lanes.values.reduce(0) { $0 + $1.inFlight } }
+  var inFlight: Int { lanes.reduce(0) { $0 + $1.inFlight } }
 
   /// True if any partition has something to send but no leader.
   @inline(__always) var hasLeaderless: Bool { !orphans.isEmpty }
@@ -96,15 +99,16 @@ struct ProduceScheduler {
   mutating func hasNothingMore(_ slot: Slot) {
     guard slot < windows.count else { return }
     windows[slot].hasMore = false
-    if !windows[slot].hasWork(countMax: windowMax) { orphans.remove(slot) }
+    if !windows[slot].hasWork(countMax: windowMax) { adopt(slot) }
   }
 
   /// The next request to send; nil if none may be sent at the moment.
   ///
   /// `leaderOf` returns the current leader, which may have changed while the partition was waiting.
   mutating func next(leaderOf: (Slot) -> Int32?) -> Turn? {
-    while let broker = turns.popFirst() {
-      while let slot = popWaiting(for: broker) {
+    while let lane = turns.popFirst() {
+      let broker = lanes[lane].broker
+      while let slot = popWaiting(in: lane) {
         windows[slot].isQueued = false
         let leader = leaderOf(slot)
         guard leader == broker else {
@@ -113,9 +117,9 @@ struct ProduceScheduler {
         }
         guard let sent = windows[slot].send(to: broker, fresh: nextNumber, countMax: windowMax) else { continue }
         if sent.isNew { nextNumber += 1 }
-        lanes[broker]!.inFlight += 1
-        lanes[broker]!.bytes += windows[slot][sent.number]?.bytes ?? 0
-        if !lanes[broker]!.waiting.isEmpty { turns.append(broker) }
+        lanes[lane].inFlight += 1
+        lanes[lane].bytes += windows[slot][sent.number]?.bytes ?? 0
+        if !lanes[lane].waiting.isEmpty { turns.append(lane) }
         queue(slot, leader)
         return Turn(slot: slot, number: sent.number, broker: broker, isNew: sent.isNew)
       }
@@ -126,47 +130,58 @@ struct ProduceScheduler {
   }
 
   /// The next partition that may send to the broker; nil if none may at the moment.
-  private mutating func popWaiting(for broker: Int32) -> Slot? {
-    let inFlight = lanes[broker]!.inFlight
-    guard inFlight >= requestsMax else { return lanes[broker]!.waiting.popFirst() }
-    let waitingCount = lanes[broker]!.waiting.count
-    guard inFlight < min(waitingCount / Self.waitingShare, Self.smallRequestsMax), lanes[broker]!.bytes < bytesMax
+  private mutating func popWaiting(in lane: Int) -> Slot? {
+    let inFlight = lanes[lane].inFlight
+    guard inFlight >= requestsMax else { return lanes[lane].waiting.popFirst() }
+    let waitingCount = lanes[lane].waiting.count
+    guard inFlight < min(waitingCount / Self.waitingShare, Self.smallRequestsMax), lanes[lane].bytes < bytesMax
     else { return nil }
     for _ in 0..<waitingCount {
-      guard let slot = lanes[broker]!.waiting.popFirst() else { break }
+      guard let slot = lanes[lane].waiting.popFirst() else { break }
       if !windows[slot].isSending { return slot }
-      lanes[broker]!.waiting.append(slot)
+      lanes[lane].waiting.append(slot)
     }
     return nil
   }
 
   /// Records the size of a new request, once its records have been taken.
   mutating func took(_ slot: Slot, _ number: ProduceWindow.Number, bytes: Int) {
-    if let broker = windows[slot].took(number, bytes: bytes) { lanes[broker]!.bytes += bytes }
+    if let broker = windows[slot].took(number, bytes: bytes) { lanes[lane(of: broker)].bytes += bytes }
   }
 
   private mutating func queue(_ slot: Slot, _ leader: Int32?) {
     guard !windows[slot].isQueued, windows[slot].hasWork(countMax: windowMax) else {
-      if !windows[slot].hasWork(countMax: windowMax) { orphans.remove(slot) }
+      if !windows[slot].hasWork(countMax: windowMax) { adopt(slot) }
       return
     }
     guard let leader else {
       orphans.insert(slot)
       return
     }
-    orphans.remove(slot)
+    adopt(slot)
     windows[slot].isQueued = true
     windows[slot].leader = leader
-    lanes[leader, default: Lane()].waiting.append(slot)
-    turns.append(leader)
+    let lane = lane(of: leader)
+    lanes[lane].waiting.append(slot)
+    turns.append(lane)
   }
+
+  private mutating func lane(of broker: Int32) -> Int {
+    if let index = lanes.indices.first(where: { lanes[$0].broker == broker }) { return index }
+    lanes.append(Lane(broker: broker))
+    return lanes.count - 1
+  }
+
+  /// Takes the partition off the list of those without a leader, which is nearly always empty.
+  private mutating func adopt(_ slot: Slot) { if hasLeaderless { orphans.remove(slot) } }
 
   /// Frees the request's share of its broker's limits.
   private mutating func release(_ sent: (broker: Int32, bytes: Int)?) {
     guard let (broker, bytes) = sent else { return }
-    lanes[broker]!.inFlight -= 1
-    lanes[broker]!.bytes -= bytes
-    if !lanes[broker]!.waiting.isEmpty { turns.append(broker) }
+    let lane = lane(of: broker)
+    lanes[lane].inFlight -= 1
+    lanes[lane].bytes -= bytes
+    if !lanes[lane].waiting.isEmpty { turns.append(lane) }
   }
 
   /// Removes a new request for which there were no records to take.

@@ -44,7 +44,6 @@ struct RecordAccumulator {
   }
 
   private struct Topic {
-    let name: String
     var id: TopicID
     /// At least one slot per partition; more if an earlier topic with this name had more partitions.
     var slots: [Slot] = []
@@ -58,7 +57,8 @@ struct RecordAccumulator {
   private let pool: BufferPool
   private var topics: [Topic] = []
   private var topicsByName: [String: Int] = [:]
-  private var latestTopic = 0
+  /// The latest topic, with the caller's own string: comparing a string with itself takes no time.
+  private var latestTopic: (name: String, index: Int)?
   private(set) var queues: [PartitionQueue] = []
   /// The number of records accepted so far.
   private var recordsCount: Int64 = 0
@@ -84,7 +84,7 @@ struct RecordAccumulator {
   mutating func update(topic name: String, _ id: TopicID, partitionCount: Int, available: [Int32]) {
     let index = topicsByName[name] ?? topics.count
     if index == topics.count {
-      topics.append(Topic(name: name, id: id, limits: limits))
+      topics.append(Topic(id: id, limits: limits))
       topicsByName[name] = index
     }
     if topics[index].id != id {
@@ -144,9 +144,9 @@ struct RecordAccumulator {
   }
 
   private mutating func index(of topic: String) -> Int? {
-    if latestTopic < topics.count, topics.span[latestTopic].name == topic { return latestTopic }
+    if let latestTopic, latestTopic.name == topic { return latestTopic.index }
     guard let index = topicsByName[topic] else { return nil }
-    latestTopic = index
+    latestTopic = (topic, index)
     return index
   }
 
