@@ -40,4 +40,16 @@ struct KeyMapTests {
     }
     #expect(Array("another".utf8).withUnsafeBytes { map.offset(of: $0) } == nil)
   }
+
+  @Test("a large one takes its memory only when the keys need it, and keeps those that it has")
+  func grows() {
+    let bytes = 5 << 20
+    let map = KeyMap(start: .zero, keysMax: .max, bytesMax: bytes, secret: KeySecret(low: 3, high: 4))
+    let first = map.sizeInBytes
+    #expect(first <= bytes / 16)
+    let numbers = 0..<Int64(2 * first / KeyMap.slotBytes)
+    #expect(numbers.allSatisfy { number in withUnsafeBytes(of: number) { map.put($0, at: Offset(number)) } })
+    #expect(numbers.allSatisfy { number in withUnsafeBytes(of: number) { map.offset(of: $0) } == Offset(number) })
+    #expect(map.sizeInBytes > bytes / 10 * 9 && first + map.sizeInBytes <= bytes)
+  }
 }

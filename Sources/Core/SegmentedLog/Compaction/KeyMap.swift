@@ -1,30 +1,35 @@
 internal import Model
 
-/// The last offset of each key in part of a log, in a hash table of fixed size.
+/// The last offset of each key in part of a log, in a hash table of limited size.
 ///
 /// It uses open addressing with 20-byte slots: the key's hash, and its offset relative to the part's start, plus one.
-/// The table never grows; a part with too many keys is compacted in several passes.
+/// A part with too many keys is compacted in several passes. Often its records share few keys, so a large table begins
+/// with a sixteenth of its memory, and moves to the rest when that is full.
 final class KeyMap {
   static let slotBytes = 20
+  /// Up to this many slots are taken at once.
+  private static let slotsAtOnceMax = (4 << 20) / slotBytes
   /// The first offset of the part.
   let start: Offset
   /// The maximum number of distinct keys.
   let countMax: Int
   private(set) var count = 0
-  private let slotsCount: Int
-  private let memory: UnsafeMutableRawPointer
+  private var slotsCount: Int
+  private let slotsMax: Int
+  private var memory: UnsafeMutableRawPointer
   private let secret: KeySecret
 
   /// Creates a map for offsets from `start` on, with space for `keysMax` keys or as many as fit into `bytesMax`.
   init(start: Offset, keysMax: Int, bytesMax: Int, secret: KeySecret) {
     self.start = start
     self.secret = secret
-    // Keep a fifth of the slots empty, so that probes stay short.
     let wanted = min(keysMax, 1 << 40) / 4 * 5 + 16
-    slotsCount = max(16, min(wanted, bytesMax / Self.slotBytes))
-    countMax = slotsCount / 5 * 4
-    memory = .allocate(byteCount: slotsCount * Self.slotBytes, alignment: 8)
-    memory.initializeMemory(as: UInt8.self, repeating: 0, count: slotsCount * Self.slotBytes)
+    let allowed = max(16, bytesMax / Self.slotBytes)
+    let first = min(wanted, allowed) > Self.slotsAtOnceMax ? min(wanted, allowed) / 16 : 0
+    slotsMax = min(wanted, allowed - first)
+    slotsCount = first > 0 ? first : slotsMax
+    countMax = Self.keysCount(in: slotsMax)
+    memory = Self.allocate(slotsCount)
   }
 
   deinit { memory.deallocate() }
@@ -36,9 +41,13 @@ final class KeyMap {
   func put(_ key: UnsafeRawBufferPointer, at offset: Offset) -> Bool {
     guard let distance = UInt32(exactly: offset - start), distance < .max else { return false }
     let hash = KeyHash(key, secret)
-    let slot = slot(of: hash)
+    var slot = slot(of: hash)
     if slot.loadUnaligned(fromByteOffset: 16, as: UInt32.self) == 0 {
       guard count < countMax else { return false }
+      if count == Self.keysCount(in: slotsCount) {
+        grow()
+        slot = self.slot(of: hash)
+      }
       count += 1
       slot.storeBytes(of: hash.low, as: UInt64.self)
       slot.storeBytes(of: hash.high, toByteOffset: 8, as: UInt64.self)
@@ -51,6 +60,28 @@ final class KeyMap {
   func offset(of key: UnsafeRawBufferPointer) -> Offset? {
     let distance = slot(of: KeyHash(key, secret)).loadUnaligned(fromByteOffset: 16, as: UInt32.self)
     return distance == 0 ? nil : start + Int64(distance - 1)
+  }
+
+  /// A fifth of the slots stays empty, so that probes stay short.
+  private static func keysCount(in slotsCount: Int) -> Int { slotsCount / 5 * 4 }
+
+  private static func allocate(_ slotsCount: Int) -> UnsafeMutableRawPointer {
+    let memory = UnsafeMutableRawPointer.allocate(byteCount: slotsCount * slotBytes, alignment: 8)
+    memory.initializeMemory(as: UInt8.self, repeating: 0, count: slotsCount * slotBytes)
+    return memory
+  }
+
+  private func grow() {
+    let (old, oldCount) = (memory, slotsCount)
+    defer { old.deallocate() }
+    (memory, slotsCount) = (Self.allocate(slotsMax), slotsMax)
+    for index in 0..<oldCount {
+      let entry = old + index * Self.slotBytes
+      guard entry.loadUnaligned(fromByteOffset: 16, as: UInt32.self) != 0 else { continue }
+      let hash = KeyHash(
+        low: entry.loadUnaligned(as: UInt64.self), high: entry.loadUnaligned(fromByteOffset: 8, as: UInt64.self))
+      slot(of: hash).copyMemory(from: entry, byteCount: Self.slotBytes)
+    }
   }
 
   /// The key's slot, or the empty slot to insert it into.
