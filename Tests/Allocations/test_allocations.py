@@ -26,13 +26,13 @@ def library():
 
 
 class Counted(Cluster):
-    """A cluster of one broker whose processes count their allocations."""
+    """A cluster whose processes count their allocations."""
 
-    def __init__(self, scratch):
+    def __init__(self, scratch, brokers=1, **settings):
         self.counts = scratch / "counts"
         self.counts.mkdir()
-        environment = {"LD_PRELOAD": str(library()), "ALLOCATIONS_FOLDER": str(self.counts)}
-        super().__init__(scratch / "data", "--brokers", "1", "--no-restart", environment=environment)
+        environment = {"LD_PRELOAD": str(library()), "ALLOCATIONS_FOLDER": str(self.counts), **settings}
+        super().__init__(scratch / "data", "--brokers", str(brokers), "--no-restart", environment=environment)
 
     def allocations(self):
         return int.from_bytes((self.counts / str(self.pid("broker-1"))).read_bytes(), "little")
@@ -71,6 +71,25 @@ def test_a_steady_load_takes_no_memory(scratch):
     # What is left belongs to checkpoints, indexes and the like, not to requests.
     assert all(count <= 0.25 for count in found.values()), found
     assert total > FEW, "the counter does not work"
+
+
+def test_replication_takes_little_memory(scratch):
+    """The broker leads some partitions and follows the others. Messages that cross to another loop still allocate, and so
+    do the moves with which a new cluster spreads its internal topic."""
+    with Counted(scratch, brokers=3, NEWSWIRE_LOOPS="1", NEWSWIRE_BALANCE_ENABLED="false") as cluster:
+        cluster.create_topic("counted", 6, 3)
+        each = cluster.each("produce", "--rate", 1000, "--linger", "0ms", records=1500)
+    print(round(each, 3))
+    # What is left belongs to timers, and to deliveries of several batches.
+    assert each <= 0.75
+
+
+def test_a_large_request_takes_only_the_object_that_owns_its_memory(scratch):
+    with Counted(scratch) as cluster:
+        words = ("--one-at-a-time", "--producers", 16, "--linger", "0ms", "--record-bytes", "16KiB")
+        each = cluster.each("produce", *words, records=2000)
+    print(round(each, 3))
+    assert each <= 1.5
 
 
 def test_reading_records_that_were_written_one_by_one_copies_no_list_of_them(scratch):

@@ -16,18 +16,37 @@ from Harness.cluster import Cluster, programs, until  # noqa: E402
 from Harness.stubs import broker, types  # noqa: E402
 from servers import say  # noqa: E402
 
-__all__ = ["OneBroker", "broker", "grpc", "say", "signal", "types", "until"]
+__all__ = ["OneBroker", "Probed", "broker", "grpc", "say", "signal", "types", "until"]
 
 PROBED = 20
 
 
-class OneBroker(Cluster):
+class Probed(Cluster):
+    """A cluster that can be asked whether it serves a whole topic."""
+
+    last_error = None
+
+    def is_whole(self, topic, partitions):
+        """True if a single fetch returns every partition without an error."""
+        wanted = [
+            broker.FetchPartition(topic=topic, partition=number, offset=0, max_bytes=1) for number in range(partitions)]
+        request = broker.FetchRequest(partitions=wanted, max_bytes=1)
+        try:
+            answer = self.broker().Fetch(request, timeout=5, wait_for_ready=True)
+        except grpc.RpcError as error:
+            self.last_error = error.details()
+            return False
+        wrong = [part.error for part in answer.partitions if part.HasField("error")]
+        self.last_error = f"{len(wrong)} partitions: {wrong[0].message}" if wrong else None
+        return not wrong
+
+
+class OneBroker(Probed):
     """A cluster whose only broker can be ended and restarted."""
 
     def __init__(self, data, environment=None):
         super().__init__(data, "--no-restart", environment=environment)
         self.started = None
-        self.last_error = None
 
     def broker_pid(self):
         return self.started.pid if self.started else self.pid("broker-1")
@@ -52,20 +71,6 @@ class OneBroker(Cluster):
             self.started.kill()
             self.started.wait()
         super().kill_all()
-
-    def is_whole(self, topic, partitions):
-        """True if a single fetch returns every partition without an error."""
-        wanted = [
-            broker.FetchPartition(topic=topic, partition=number, offset=0, max_bytes=1) for number in range(partitions)]
-        request = broker.FetchRequest(partitions=wanted, max_bytes=1)
-        try:
-            answer = self.broker().Fetch(request, timeout=5, wait_for_ready=True)
-        except grpc.RpcError as error:
-            self.last_error = error.details()
-            return False
-        wrong = [part.error for part in answer.partitions if part.HasField("error")]
-        self.last_error = f"{len(wrong)} partitions: {wrong[0].message}" if wrong else None
-        return not wrong
 
     def takes_records(self, topic, partitions):
         """True if a record is written and synced in each of several random partitions."""

@@ -177,7 +177,7 @@ struct PartitionLogTests {
     var expected: [UInt8] = []
     for round in 0..<4 {
       let log = try await bench.open(folder, 0, configuration)
-      let report = try await log.get { $0.report }
+      let report = try #require(log.report)
       #expect(report.wasClean == (closed || round == 0))
       let start = Int64(expected.isEmpty ? 0 : round * 20)
       #expect(try await log.get { $0.logEndOffset } == Offset(start))
@@ -383,7 +383,7 @@ struct PartitionLogTests {
     try await log.get { $0.applyRetention(now: wallClock(), highWatermark: .zero) }
     _ = try await log.append([batch()])
     let again = try await bench.open(folder, 0, configuration)
-    #expect(try await again.get { $0.report.scannedBytes } == batch().count)
+    #expect(try again.report?.scannedBytes == batch().count)
     #expect(try await again.get { $0.logEndOffset } == Offset(2))
   }
 }

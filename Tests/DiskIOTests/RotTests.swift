@@ -230,7 +230,7 @@ struct RotTests {
       try await scrubUntilSound(log)
       try await log.close()
       log = try await bench.open(folder, 0, Self.configuration)
-      #expect(try await log.get { $0.report.wasClean })
+      #expect(log.report?.wasClean == true)
       try await scrubUntilSound(log)
       #expect(try await readAll(log, written) == nil)
       try await askTimes(log, written, &random)

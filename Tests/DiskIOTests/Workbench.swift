@@ -35,7 +35,9 @@ final class Workbench: Sendable {
     on thread: DiskThreads? = nil
   ) async throws -> TestLog {
     let opened = try folder.open(Self.partition(index), configuration: configuration, now: wallClock())
-    return try await on { TestLog(LoopBound(PartitionLog(opened, on: thread ?? self.thread), on: self.loop)) }
+    return try await on {
+      TestLog(LoopBound(PartitionLog(opened, on: thread ?? self.thread), on: self.loop), opened.report)
+    }
   }
 
   func on<R: Sendable>(_ body: @escaping @Sendable () throws -> R) async throws -> R {
@@ -61,7 +63,13 @@ final class Workbench: Sendable {
 /// A wrapper for tests in which every call waits for its result.
 struct TestLog: Sendable {
   let bound: LoopBound<PartitionLog>
-  init(_ bound: LoopBound<PartitionLog>) { self.bound = bound }
+  /// What recovery found when it was opened.
+  let report: RecoveryReport?
+
+  init(_ bound: LoopBound<PartitionLog>, _ report: RecoveryReport? = nil) {
+    self.bound = bound
+    self.report = report
+  }
 
   func get<R: Sendable>(_ body: @escaping @Sendable (PartitionLog) throws -> R) async throws -> R {
     try await bound.run(body)

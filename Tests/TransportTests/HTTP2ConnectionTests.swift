@@ -6,11 +6,13 @@ import Testing
 /// A link whose other end never sends anything.
 private final class SilentLink: ByteLink {
   weak var delegate: (any TCPSocketDelegate)?
+  var onReading: (Bool) -> Void = { _ in }
   private let loop: EventLoop
 
   init(_ loop: EventLoop) { self.loop = loop }
 
-  func startReading() {}
+  func startReading() { onReading(true) }
+  func stopReading() { onReading(false) }
   func tryWrite(_ bytes: UnsafeRawBufferPointer) -> WriteResult { .wrote(bytes.count) }
   func write(owned base: UnsafeMutableRawPointer, range: Range<Int>, done: @escaping (Bool) -> Void) { done(true) }
   func close() {
@@ -39,9 +41,10 @@ private final class SilentOwner: HTTP2ConnectionOwner {
 @Suite("an HTTP/2 connection")
 struct HTTP2ConnectionTests {
   /// Runs a connection that receives `bytes` and then nothing more, and returns what happened.
-  private func silence(after bytes: [UInt8], _ change: @escaping @Sendable (inout HTTP2ConnectionOptions) -> Void)
-    async throws -> Journal
-  {
+  private func silence(
+    after bytes: [UInt8], _ change: @escaping @Sendable (inout HTTP2ConnectionOptions) -> Void = { _ in },
+    then act: @escaping @Sendable (HTTP2Connection, SilentLink, Journal) -> Void = { _, _, _ in }
+  ) async throws -> Journal {
     let journal = Journal()
     let group = try EventLoopGroup(count: 1, name: "silence")
     defer { group.stop() }
@@ -58,6 +61,7 @@ struct HTTP2ConnectionTests {
       connection.start()
       var bytes = bytes
       bytes.withUnsafeMutableBytes { connection.socketDelegate.received($0) }
+      act(connection, link, journal)
     }
     for _ in 0..<6000 where !journal.all.contains(where: { $0.hasPrefix("closed") }) {
       try await Task.sleep(for: .milliseconds(10))
@@ -71,6 +75,23 @@ struct HTTP2ConnectionTests {
       $0.keepalive = KeepaliveTimes(idle: .milliseconds(30), timeout: .milliseconds(30))
     }
     #expect(journal.all == ["ready", "closed: no answer to a ping within 30 ms"])
+  }
+
+  @Test("a pause ends when it is not needed, or else after a while and for some time", arguments: [false, true])
+  func pauses(isNeeded: Bool) async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, link, journal in
+        let pauses = ReadPauses(connection.loop)
+        link.onReading = { isReading in
+          journal.add(isReading ? "reads" : "pauses")
+          guard isReading else { return }
+          _ = connection.pauseReading()
+          connection.close("done")
+        }
+        for _ in 0..<2 { pauses.pause(connection) { isNeeded } }
+      })
+    #expect(journal.all == ["ready", "pauses", "reads"] + (isNeeded ? [] : ["pauses"]) + ["closed: done"])
   }
 
   @Test("gives up on a peer that begins, but never sends its settings")

@@ -15,6 +15,7 @@ private final class NarrowLink: ByteLink {
   private var pending: (bytes: [UInt8], done: (Bool) -> Void)?
 
   func startReading() {}
+  func stopReading() {}
 
   func tryWrite(_ bytes: UnsafeRawBufferPointer) -> WriteResult {
     let count = pending == nil ? min(room, bytes.count) : 0
@@ -68,6 +69,7 @@ private final class Carried: TLSConnectionDelegate {
     toSend.removeFirst(count)
     return count
   }
+  func trim() {}
   func connectionClosed(_ reason: String) { closedReason = reason }
 }
 
@@ -188,6 +190,25 @@ struct TLSConnectionTests {
       #expect(SSL_get_shutdown(scene.client.ssl) & SSL_RECEIVED_SHUTDOWN != 0)
       scene.connection.close("done")
       #expect(scene.link.isClosed)
+    }
+  }
+
+  @Test("goes on after it has been quiet, even in the middle of a record", arguments: [0, 3, 5, 50])
+  func quiet(cut: Int) async throws {
+    try await onLoop { loop, tls in
+      let scene = try Scene(loop, tls)
+      scene.shakeHands()
+      let content = (0..<100).map { UInt8($0) }
+      let record = scene.client.write(content)
+      scene.deliver(Array(record[..<cut]))
+      scene.connection.trim()
+      scene.connection.trim()
+      scene.deliver(Array(record[cut...]))
+      #expect(scene.carried.received == content)
+      scene.carried.toSend = content
+      scene.connection.pump()
+      _ = scene.client.exchange(scene.link.takeWritten())
+      #expect(scene.client.read() == content)
     }
   }
 

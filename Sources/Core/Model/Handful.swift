@@ -40,7 +40,12 @@ public enum Handful<Element>: RandomAccessCollection, ExpressibleByArrayLiteral 
   @inlinable public mutating func append(_ element: Element) {
     switch consume self {
     case .none: self = .one(element)
-    case .one(let first): self = .many([first, element])
+    case .one(let first):
+      var elements: [Element] = []
+      elements.reserveCapacity(8)
+      elements.append(first)
+      elements.append(element)
+      self = .many(elements)
     case .many(var elements):
       elements.append(element)
       self = .many(elements)

@@ -79,24 +79,23 @@ extension Partition {
     _ replica: InSyncSet.Member, _ epoch: LeaderEpoch, _ held: Offset, from logStart: Offset, _ moment: Moment,
     into effects: inout [PartitionEffect]
   ) {
-    guard case .leader(var leadership) = role, leadership.epoch == epoch, held <= log.logEndOffset,
-      leadership.replicas.contains(replica.broker)
-    else { return }
-    leadership.note(replica, holds: held, from: logStart, logEnd: log.logEndOffset, at: moment.instant)
-    role = .leader(leadership)
-    inSyncSetChanged(moment, into: &effects)
+    guard var leadership = takeLeadership() else { return }
+    let counts = leadership.epoch == epoch && held <= log.logEndOffset && leadership.replicas.contains(replica.broker)
+    if counts { leadership.note(replica, holds: held, from: logStart, logEnd: log.logEndOffset, at: moment.instant) }
+    role = .leader(consume leadership)
+    if counts { inSyncSetChanged(moment, into: &effects) }
   }
 
   mutating func watchFollowers(_ moment: Moment, into effects: inout [PartitionEffect]) {
-    guard case .leader(var leadership) = role else { return }
-    leadership.rest()
+    guard var leadership = takeLeadership() else { return }
     leadership.repeatProposal(at: moment.instant, into: &effects)
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)
     // Followers are not to blame for what this replica's disk has not taken yet.
     leadership.shrinkInSyncSet(
       lagMax: Self.replicaLagMax, logEnd: log.writtenEndOffset, at: moment.instant, into: &effects)
+    let hasDeletions = leadership.hasDeletions
     role = .leader(leadership)
-    giveUpLateDeletions(at: moment.instant, into: &effects)
+    if hasDeletions { giveUpLateDeletions(at: moment.instant, into: &effects) }
   }
 
   /// Applies the coordinator's answer to a proposal made in `leaderEpoch`.
@@ -112,9 +111,9 @@ extension Partition {
 
   /// Advances the high watermark first, then proposes followers that have reached it.
   mutating func inSyncSetChanged(_ moment: Moment, into effects: inout [PartitionEffect]) {
-    advanceWatermark(into: &effects)
-    answerDeletions(into: &effects)
-    guard case .leader(var leadership) = role else { return }
+    guard var leadership = takeLeadership() else { return }
+    leadership.advanceWatermark(log: log, configuration: configuration, into: &effects)
+    leadership.answerDeletions(log, configuration, into: &effects)
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)
     role = .leader(leadership)
   }

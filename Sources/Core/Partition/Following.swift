@@ -142,7 +142,7 @@ extension Partition {
   ) -> Bool {
     log = ends
     isCutting = false
-    if let late = lateAssignment.take() {
+    if let late = lateAssignment.value.take() {
       assign(late.assignment, late.registration, moment, into: &effects)
       return false
     }

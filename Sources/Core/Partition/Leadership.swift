@@ -20,6 +20,7 @@ public struct Leadership: Sendable {
 
   /// The state of a follower that has reported its position.
   struct Follower: Sendable {
+    let broker: BrokerID
     /// The epoch of the process that reported it.
     let epoch: BrokerEpoch
     /// The follower holds everything before this offset, on disk or, with `flush=os`, in memory.
@@ -52,7 +53,8 @@ public struct Leadership: Sendable {
 
   private let own: InSyncSet.Member
   private let beganAt: Instant
-  private var followers: [BrokerID: Follower] = [:]
+  /// So few that searching is faster than hashing.
+  private var followers: [Follower] = []
   /// The ends of logs that followers were told to discard.
   private var givenUp: [BrokerID: (epoch: BrokerEpoch, end: Offset)] = [:]
   /// Ordered by offset.
@@ -104,6 +106,9 @@ public struct Leadership: Sendable {
     return true
   }
 
+  /// True if deletions wait for their confirmation.
+  var hasDeletions: Bool { !deletions.isEmpty }
+
   /// Releases the memory of the waiting list when it is empty.
   mutating func rest() { if waiting.isEmpty { waiting = [] } }
 
@@ -136,7 +141,7 @@ public struct Leadership: Sendable {
   mutating func change(to assignment: PartitionAssignment) {
     replicas = assignment.replicas
     replicationFactor = assignment.replicationFactor
-    followers = followers.filter { assignment.replicas.contains($0.key) }
+    followers.removeAll { !assignment.replicas.contains($0.broker) }
     givenUp = givenUp.filter { assignment.replicas.contains($0.key) }
     inSync.decided(assignment.isr, in: assignment.partitionEpoch)
   }
@@ -153,10 +158,13 @@ public struct Leadership: Sendable {
   mutating func note(
     _ member: InSyncSet.Member, holds held: Offset, from logStart: Offset, logEnd: Offset, at now: Instant
   ) {
-    if let known = followers[member.broker], known.epoch > member.epoch { return }
+    let index = followers.firstIndex { $0.broker == member.broker }
+    if let index, followers[index].epoch > member.epoch { return }
     var follower =
-      followers[member.broker].flatMap { $0.epoch == member.epoch ? $0 : nil }
-      ?? Follower(epoch: member.epoch, held: held, logStart: logStart, caughtUpAt: beganAt, milestone: (logEnd, now))
+      index.flatMap { followers[$0].epoch == member.epoch ? followers[$0] : nil }
+      ?? Follower(
+        broker: member.broker, epoch: member.epoch, held: held, logStart: logStart, caughtUpAt: beganAt,
+        milestone: (logEnd, now))
     // Within a leader epoch, a process never loses what it holds; a lower value is an older report that arrived late.
     follower.held = max(follower.held, held)
     follower.logStart = max(follower.logStart, logStart)
@@ -167,8 +175,10 @@ public struct Leadership: Sendable {
       follower.caughtUpAt = max(follower.caughtUpAt, follower.milestone.at)
       follower.milestone = (logEnd, now)
     }
-    followers[member.broker] = follower
+    if let index { followers[index] = follower } else { followers.append(follower) }
   }
+
+  private func follower(on broker: BrokerID) -> Follower? { followers.first { $0.broker == broker } }
 
   /// Notes that the log is about to grow beyond `end`.
   ///
@@ -177,17 +187,17 @@ public struct Leadership: Sendable {
   mutating func logGrows(beyond end: Offset, at now: Instant) {
     defer { grewAt = now }
     guard now - grewAt >= Self.growthPause else { return }
-    for (broker, follower) in followers where follower.held >= end { followers[broker]?.caughtUpAt = now }
+    for index in followers.indices where followers[index].held >= end { followers[index].caughtUpAt = now }
   }
 
   /// The lowest held offset among followers that have reported; nil if none has.
-  var leastHeld: Offset? { followers.values.map(\.held).min() }
+  var leastHeld: Offset? { followers.map(\.held).min() }
 
   /// True if the replica at `position` has reported in this leadership and has lost nothing since.
   ///
   /// After a restart, a replica may be back at a log that it had discarded, if the new one had not reached its disk.
   func knows(_ position: ReplicaPosition) -> Bool {
-    followers[position.replica.broker].map {
+    follower(on: position.replica.broker).map {
       $0.epoch == position.replica.epoch && $0.held <= position.logEndOffset
     } ?? false
   }
@@ -206,7 +216,7 @@ public struct Leadership: Sendable {
   func heldForSure(at position: ReplicaPosition) -> Offset {
     let (replica, held) = (position.replica, position.heldOffset)
     guard let old = givenUp[replica.broker], old.epoch == replica.epoch, position.logEndOffset <= old.end,
-      let known = followers[replica.broker], known.epoch == replica.epoch
+      let known = follower(on: replica.broker), known.epoch == replica.epoch
     else { return held }
     return min(known.held, held)
   }
@@ -218,7 +228,7 @@ public struct Leadership: Sendable {
   ) {
     guard mayPropose(at: now) else { return }
     let fit = replicas.filter { broker in
-      guard let follower = followers[broker], !inSync.committed.contains(broker) else { return false }
+      guard let follower = follower(on: broker), !inSync.committed.contains(broker) else { return false }
       // Skips followers that would be removed again immediately.
       return follower.isCaughtUp(with: log.logEndOffset, lagMax: lagMax, at: now)
         && follower.held >= max(highWatermark, startOffset) && follower.logStart >= log.logStartOffset
@@ -232,13 +242,13 @@ public struct Leadership: Sendable {
     lagMax: Duration, logEnd: Offset, at now: Instant, into effects: inout [PartitionEffect]
   ) {
     guard mayPropose(at: now) else { return }
-    let kept = inSync.committed.filter { broker in
+    func isKept(_ broker: BrokerID) -> Bool {
       guard broker != own.broker else { return true }
-      guard let follower = followers[broker] else { return now - beganAt <= lagMax }
+      guard let follower = follower(on: broker) else { return now - beganAt <= lagMax }
       return follower.isCaughtUp(with: logEnd, lagMax: lagMax, at: now)
     }
-    guard kept.count < inSync.committed.count else { return }
-    propose(kept, at: now, into: &effects)
+    guard !inSync.committed.allSatisfy(isKept) else { return }
+    propose(inSync.committed.filter(isKept), at: now, into: &effects)
   }
 
   private func mayPropose(at now: Instant) -> Bool {
@@ -249,7 +259,7 @@ public struct Leadership: Sendable {
   private mutating func propose(_ brokers: [BrokerID], at now: Instant, into effects: inout [PartitionEffect]) {
     let members = brokers.map { broker in
       broker == own.broker
-        ? own : InSyncSet.Member(broker: broker, epoch: followers[broker]?.epoch ?? BrokerEpoch(-1))
+        ? own : InSyncSet.Member(broker: broker, epoch: follower(on: broker)?.epoch ?? BrokerEpoch(-1))
     }
     proposedAt = now
     effects.append(.proposeInSyncSet(inSync.propose(members, leaderEpoch: epoch)))
@@ -283,7 +293,7 @@ public struct Leadership: Sendable {
     guard inSync.committed.count >= insyncReplicasMin(configuration) else { return nil }
     var safe = configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset
     for replica in inSync.maximal where replica != own.broker {
-      guard let follower = followers[replica] else { return nil }
+      guard let follower = follower(on: replica) else { return nil }
       safe = min(safe, follower.held)
     }
     return safe
@@ -313,7 +323,7 @@ public struct Leadership: Sendable {
   private func acknowledgement(
     of request: Waiting, _ log: LogEnds, _ configuration: TopicConfiguration
   ) -> ProduceAcknowledgement {
-    let others = followers.values.count { $0.held >= request.nextOffset }
+    let others = followers.count { $0.held >= request.nextOffset }
     let othersSynced = configuration.flush == .os ? 0 : others
     return ProduceAcknowledgement(
       baseOffset: request.baseOffset, nextOffset: request.nextOffset, leaderEpoch: epoch,
@@ -331,7 +341,7 @@ public struct Leadership: Sendable {
     guard !deletions.isEmpty, inSync.committed.count >= insyncReplicasMin(configuration) else { return }
     var gone = log.settledStartOffset
     for replica in inSync.maximal where replica != own.broker {
-      guard let follower = followers[replica] else { return }
+      guard let follower = follower(on: replica) else { return }
       gone = min(gone, follower.logStart)
     }
     for deletion in deletions where deletion.before <= gone {

@@ -57,7 +57,7 @@ public struct Partition: Sendable {
   /// True while the log is being truncated; nothing may be appended.
   var isCutting = false
   /// The newest assignment received during a truncation.
-  var lateAssignment: (assignment: PartitionAssignment, registration: BrokerEpoch)?
+  var lateAssignment = Rare<(assignment: PartitionAssignment, registration: BrokerEpoch)>.none
   private var watermarkBefore = Offset.zero
 
   /// Creates a replica whose log is open but whose role is not known yet.
@@ -122,6 +122,13 @@ public struct Partition: Sendable {
   /// True if the log would start earlier after a power failure.
   public var hasUnsettledStart: Bool { log.settledStartOffset < log.logStartOffset }
 
+  /// Frees memory that only a busy replica needs.
+  public mutating func rest() {
+    guard var leadership = takeLeadership() else { return }
+    leadership.rest()
+    role = .leader(leadership)
+  }
+
   private mutating func configure(_ new: TopicConfiguration, into effects: inout [PartitionEffect]) {
     // From now on only synced records count as held, and no write may come that would sync the earlier ones.
     if configuration.flush == .os, new.flush != .os { effects.append(.syncLog) }
@@ -162,7 +169,7 @@ public struct Partition: Sendable {
     }
     watermarkBefore = knownWatermark
     if isCutting {
-      lateAssignment = (assignment, epoch)
+      lateAssignment.value = (assignment, epoch)
       role = .leaderless(epoch: assignment.leaderEpoch)
       return
     }

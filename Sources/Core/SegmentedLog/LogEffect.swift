@@ -7,13 +7,18 @@ public struct LogPosition: Hashable, Sendable {
   /// The segment.
   public var segment: SegmentID
   /// The byte position within the segment.
-  public var position: Int
+  public var position: Int {
+    get { Int(bytes) }
+    set { bytes = UInt32(clamping: newValue) }
+  }
+  /// A segment has less than 2 GiB. Only the size of a damaged file can be cut short here.
+  private var bytes: UInt32
 
   /// Creates a position.
   public init(offset: Offset, segment: SegmentID, position: Int) {
     self.offset = offset
     self.segment = segment
-    self.position = position
+    bytes = UInt32(clamping: position)
   }
 }
 

@@ -131,21 +131,6 @@ extension SegmentedLog {
   }
 }
 
-/// An optional value that is rarely present and takes little space when absent.
-enum Rare<Value: Sendable>: Sendable {
-  case none
-  indirect case some(Value)
-
-  init(_ value: Value?) { self = value.map { .some($0) } ?? .none }
-
-  var value: Value? {
-    switch self {
-    case .none: nil
-    case .some(let value): value
-    }
-  }
-}
-
 /// A cut that the manifest on disk does not include yet.
 struct UnwrittenCut: Hashable, Sendable {
   let point: CutPoint

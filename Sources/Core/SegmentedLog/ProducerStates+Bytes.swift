@@ -79,9 +79,11 @@ extension ProducerStates.Batch {
     firstSequence = try reader.number(Int32.self)
     lastSequence = try reader.number(Int32.self)
     baseOffset = Offset(try reader.number(Int64.self))
-    lastOffset = Offset(try reader.number(Int64.self))
+    let lastOffset = Offset(try reader.number(Int64.self))
     maxTimestamp = Timestamp(try reader.number(Int64.self))
-    guard epoch.rawValue >= 0, firstSequence >= 0, lastSequence >= 0, baseOffset >= .zero, lastOffset >= baseOffset
+    guard epoch.rawValue >= 0, firstSequence >= 0, lastSequence >= 0, baseOffset >= .zero, lastOffset >= baseOffset,
+      let delta = Int32(exactly: lastOffset - baseOffset)
     else { throw reader.fault("a producer's batch has numbers that cannot be") }
+    lastOffsetDelta = delta
   }
 }

@@ -13,9 +13,11 @@ public struct ProducerStates: Hashable, Sendable {
     let epoch: ProducerEpoch
     let firstSequence: Int32
     let lastSequence: Int32
+    let lastOffsetDelta: Int32
     let baseOffset: Offset
-    let lastOffset: Offset
     let maxTimestamp: Timestamp
+
+    var lastOffset: Offset { baseOffset + Int64(lastOffsetDelta) }
   }
 
   /// The state of a producer.
@@ -186,6 +188,12 @@ public struct ProducerStates: Hashable, Sendable {
     if let number = earlier.writerEpoch { writerEpoch = max(writerEpoch ?? number, number) }
   }
 
+  /// Frees the room that is kept for more batches.
+  mutating func rest() {
+    guard producers.values.contains(where: { $0.batches.capacity > $0.batches.count + 1 }) else { return }
+    producers = producers.mapValues { Producer(batches: $0.batches.map(\.self), lastSeen: $0.lastSeen) }
+  }
+
   /// Removes producers that this replica has not received a batch from since `time`.
   public mutating func forget(before time: Timestamp) {
     guard producers.values.contains(where: { $0.lastSeen < time }) else { return }
@@ -206,7 +214,6 @@ extension ProducerStates.Batch {
     self.init(
       epoch: stamp.epoch, firstSequence: stamp.baseSequence,
       lastSequence: ProducerStates.sequence(stamp.baseSequence, plus: Int64(header.lastOffsetDelta)),
-      baseOffset: baseOffset, lastOffset: baseOffset + Int64(header.lastOffsetDelta),
-      maxTimestamp: header.maxTimestamp)
+      lastOffsetDelta: header.lastOffsetDelta, baseOffset: baseOffset, maxTimestamp: header.maxTimestamp)
   }
 }

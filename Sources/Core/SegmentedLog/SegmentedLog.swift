@@ -46,6 +46,8 @@ public struct SegmentedLog: Sendable {
 
   /// The replica the log belongs to.
   public let partition: TopicPartition
+  /// Incremented when a segment is removed or replaced. Lookups that ran meanwhile must be repeated.
+  public internal(set) var layout: UInt32 = 0
   /// The log's configuration. May be changed at any time; existing segments keep their size.
   public var rules: LogRules
   /// What the log can currently do.
@@ -66,8 +68,6 @@ public struct SegmentedLog: Sendable {
   public var highWatermark: Offset
   /// How far the log has been compacted.
   public internal(set) var cleaned: CleanedState
-  /// Incremented when a segment is removed or replaced. Lookups that ran meanwhile must be repeated.
-  public internal(set) var layout: UInt32 = 0
   /// Incremented when effects already requested must no longer be performed.
   public internal(set) var generation: UInt32 = 0
 
@@ -82,13 +82,11 @@ public struct SegmentedLog: Sendable {
   /// The last cut, until a manifest on disk includes it.
   var unwrittenCut: UnwrittenCut? {
     get { rareCut.value }
-    set { rareCut = Rare(newValue) }
+    set { rareCut.value = newValue }
   }
   private var rareCut = Rare<UnwrittenCut>.none
   /// Segments that are no longer part of the log, but whose files may still exist.
   var unremoved: [SegmentID] = []
-  /// True if a full disk prevented the manifest from dropping them. They are removed once a manifest has been written.
-  var isRemovalPutOff = false
   /// The number of checkpoints requested. Files that the last one does not name are not needed.
   var checkpointsCount: UInt32 = 0
   /// The highest number that the current compaction may give to a new segment.
@@ -103,6 +101,8 @@ public struct SegmentedLog: Sendable {
   /// True while the disk may hold more of the last segment than is visible: a previous process may have truncated it,
   /// and then had a failed sync.
   var mayHaveRemains = false
+  /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed once one has been written.
+  var isRemovalPutOff = false
 
   /// The number of pending index bytes at which they are written to the files.
   static let indexBytesPendingMax = 4096
@@ -239,7 +239,10 @@ public struct SegmentedLog: Sendable {
   }
 
   /// Frees memory that only a busy log needs.
-  public mutating func rest() { recent.rest() }
+  public mutating func rest() {
+    recent.rest()
+    producers.rest()
+  }
 
   // MARK: - Segments
 

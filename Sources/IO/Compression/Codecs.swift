@@ -1,6 +1,15 @@
 public import RecordBatch
 
 extension CompressionCodec {
+  /// Frees the memory that the codecs keep between calls: up to megabytes for each thread that has used one.
+  public static func rest() {
+    Deflater.pool.rest()
+    Inflater.pool.rest()
+    LZ4Frame.pool.rest()
+    ZstdCompressor.pool.rest()
+    ZstdDecompressor.pool.rest()
+  }
+
   /// Compresses in the formats that Kafka's clients use: a gzip stream, xerial's snappy framing, or an LZ4 or Zstandard
   /// frame.
   ///

@@ -12,6 +12,9 @@ final class ContextPool<Context: AnyObject & Sendable>: Sendable {
     idle.withLock { $0.popLast() } ?? make()
   }
 
+  /// Frees the idle contexts.
+  func rest() { idle.withLock { $0 = [] } }
+
   /// Returns a context to the pool, if there is room.
   func give(_ context: Context) {
     idle.withLock { contexts in

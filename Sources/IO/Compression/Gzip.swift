@@ -11,7 +11,7 @@ final class Deflater: @unchecked Sendable {
   private let stream: UnsafeMutablePointer<z_stream>
   private let level: Int32
 
-  private static let pool = ContextPool<Deflater>()
+  static let pool = ContextPool<Deflater>()
 
   private init?(level: Int32) {
     stream = .allocate(capacity: 1)
@@ -68,7 +68,7 @@ final class Deflater: @unchecked Sendable {
 final class Inflater: @unchecked Sendable {
   private let stream: UnsafeMutablePointer<z_stream>
 
-  private static let pool = ContextPool<Inflater>()
+  static let pool = ContextPool<Inflater>()
 
   private init?() {
     stream = .allocate(capacity: 1)

@@ -5,7 +5,7 @@ import RecordBatch
 final class LZ4Frame: @unchecked Sendable {
   private let context: OpaquePointer
 
-  private static let pool = ContextPool<LZ4Frame>()
+  static let pool = ContextPool<LZ4Frame>()
 
   private init?() {
     var made: OpaquePointer?

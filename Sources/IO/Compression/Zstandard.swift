@@ -5,7 +5,7 @@ import RecordBatch
 final class ZstdCompressor: @unchecked Sendable {
   private let context: OpaquePointer
 
-  private static let pool = ContextPool<ZstdCompressor>()
+  static let pool = ContextPool<ZstdCompressor>()
   /// The default level finds no repetitions that are further apart than this.
   private static let windowBytes = 2 << 20
 
@@ -38,7 +38,7 @@ private let keptContextBytesMax = 8 << 20
 final class ZstdDecompressor: @unchecked Sendable {
   private let context: OpaquePointer
 
-  private static let pool = ContextPool<ZstdDecompressor>()
+  static let pool = ContextPool<ZstdDecompressor>()
 
   /// The maximum window for reading in steps: 8 MiB, which all but the "ultra" levels respect. Without a limit, a frame
   /// of seven bytes could allocate 128 MiB.

@@ -33,8 +33,6 @@ public final class DiskThreads: Sendable {
     /// cost those of new ones.
     var sendable = (new: Spares<ByteStorage>(countMax: 4), old: Spares<ByteStorage>(countMax: 6))
     var scratch: ByteStorage?
-    /// True if memory has been needed since the last `rest`.
-    var wasBusy = false
     /// The rules of the log configured last. The next log is likely to share them.
     var rules = LogRules(LogConfiguration())
   }
@@ -83,7 +81,6 @@ public final class DiskThreads: Sendable {
   private func handOver() {
     let gathering = gathering.value
     guard !gathering.folders.isEmpty else { return }
-    gathering.wasBusy = true
     for folder in gathering.folders { folder.handOver() }
     gathering.folders.removeAll(keepingCapacity: true)
   }
@@ -92,7 +89,6 @@ public final class DiskThreads: Sendable {
   /// it. Call it on the loop.
   func memory(forSendingOld areOld: Bool) -> ByteStorage? {
     let gathering = gathering.value
-    gathering.wasBusy = true
     return areOld
       ? gathering.sendable.old.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
       : gathering.sendable.new.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
@@ -105,11 +101,9 @@ public final class DiskThreads: Sendable {
     return scratch
   }
 
-  /// Frees the memory that is kept for writing and reading, unless it has been used since the last call. Call it
-  /// periodically, on the loop.
+  /// Frees the memory that is kept for writing and reading. Call it every few seconds, on the loop.
   public func rest() {
     let gathering = gathering.value
-    guard !gathering.wasBusy else { return gathering.wasBusy = false }
     gathering.heads.rest()
     gathering.sendable.new.removeFree()
     gathering.sendable.old.removeFree()

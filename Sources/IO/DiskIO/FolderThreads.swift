@@ -3,6 +3,15 @@ internal import Glibc
 internal import Model
 internal import Runtime
 internal import SegmentedLog
+internal import Synchronization
+
+/// How much of one loop's writes waits for one disk folder. Can be read on any thread.
+public final class DiskBacklog: Sendable {
+  fileprivate let count = Atomic<Int>(0)
+
+  /// The size of the batches and manifests that are not on disk yet.
+  public var bytes: Int { count.load(ordering: .relaxed) }
+}
 
 /// The threads of one event loop for one disk folder: one writes and syncs, the other reads.
 final class FolderThreads: Sendable {
@@ -18,7 +27,8 @@ final class FolderThreads: Sendable {
     private var spares: [Handover] = []
     private var spareRoom = 0
     /// The size of the batches that are not on disk yet.
-    var waitingBytes = 0
+    var waitingBytes = 0 { didSet { backlog.count.store(waitingBytes, ordering: .relaxed) } }
+    let backlog = DiskBacklog()
     /// Logs with unsynced batches that nobody is waiting for, to be synced together.
     var unsynced: [PartitionLog] = []
     /// A moving average of the time that the thread's syncs take.

@@ -183,6 +183,7 @@ final class LogWriter: @unchecked Sendable {
       guard !isRefused(passed.generation) else { break }
       attempt(passed.generation) { () throws(LogFailure) in
         try self.syncFiles(of: through.segment)
+        self.closeIndexes(of: through.segment)
         return .synced(through)
       }
     case .manifest(let checkpoint, let bytes):
@@ -236,6 +237,7 @@ final class LogWriter: @unchecked Sendable {
       attempt(passed.generation) { () throws(LogFailure) in
         try whole.get()
         self.synced(through.segment)
+        self.closeIndexes(of: through.segment)
         return .synced(through)
       }
     case .manifest(let checkpoint, _):
@@ -338,6 +340,13 @@ final class LogWriter: @unchecked Sendable {
     guard unsynced?.segment == segment else { return }
     unsynced = nil
     if runs != nil { recent = Handful.none }
+  }
+
+  /// Indexes are written once for each checkpoint. Left open, those of thousands of logs would displace their records'
+  /// files from the cache.
+  private func closeIndexes(of segment: SegmentID) {
+    guard files.areCrowded else { return }
+    for file in [LogFile.offsetIndex(segment), .timeIndex(segment)] { files.forget(file) }
   }
 
   private func syncFiles(of segment: SegmentID) throws(LogFailure) {

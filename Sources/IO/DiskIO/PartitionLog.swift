@@ -45,8 +45,6 @@ public final class PartitionLog {
   public var passesCache = false {
     didSet { if oldValue, !passesCache { log.lookUpWhatIsThere() } }
   }
-  /// What recovery found when the folder was opened.
-  public let report: RecoveryReport
 
   private let decisions: LogDecisions
   var log: SegmentedLog {
@@ -83,7 +81,6 @@ public final class PartitionLog {
     precondition(thread.loop.isCurrent, "not on the log's loop")
     decisions = opened.decisions
     files = opened.files
-    report = opened.report
     decompressor = opened.decompressor
     self.thread = thread
     threads = thread.threads(for: opened.files)
@@ -115,6 +112,8 @@ public final class PartitionLog {
   public var state: SegmentedLog.State { log.state }
   /// The size of the batches and manifests, in this log and others in its folder, that are not on disk yet.
   public var waitingBytes: Int { threads.gathering.value.waitingBytes }
+  /// `waitingBytes`, for other threads.
+  public var backlog: DiskBacklog { threads.gathering.value.backlog }
   /// What a batch adds to `waitingBytes`. A small one takes far more memory than its own size.
   public static func waitingBytes(of batch: ByteSlice) -> Int { max(batch.count, 1 << 10) }
   /// The limit for `waitingBytes`. Further appends are refused.

@@ -98,7 +98,7 @@ final class WriteRun {
 
 /// The runs of a writing thread, reused from one group to the next.
 final class WriteRuns {
-  private static let keptMax = 512
+  private static let keptMax = 1024
   private var kept: [WriteRun] = []
   private var usedCount = 0
 

@@ -80,6 +80,9 @@ public final class TCPSocket {
     if result < 0 && result != UV_EALREADY.rawValue { fail(result, "read from \(remoteAddress)") }
   }
 
+  /// Stops reading until `startReading`. The peer's end is not noticed meanwhile.
+  public func stopReading() { if !closing { uv_read_stop(asStream(handle)) } }
+
   /// Writes as many bytes as the kernel accepts without waiting.
   public func tryWrite(_ bytes: UnsafeRawBufferPointer) -> WriteResult {
     guard !closing else { return .wrote(0) }

@@ -40,7 +40,10 @@ final class MetadataLog {
     self.thread = thread
     self.log = log
     log.owner = self
-    _ = thread.loop.schedule(every: Self.checkpointPause) { [weak log] in log?.takeCheckpoint() }
+    _ = thread.loop.schedule(every: Self.checkpointPause) { [weak log, weak thread] in
+      log?.takeCheckpoint()
+      thread?.rest()
+    }
     log.takeCheckpoint()
   }
 

@@ -2,10 +2,10 @@ public import Model
 
 /// The location of a replica: a broker and one of its disk folders.
 public struct ReplicaPlace: Hashable, Sendable {
-  /// The broker.
-  public let broker: BrokerID
   /// The disk folder; nil if the broker had none to choose from.
   public let folder: UUID128?
+  /// The broker.
+  public let broker: BrokerID
 
   /// Creates a location.
   public init(broker: BrokerID, folder: UUID128?) {

@@ -7,7 +7,7 @@ public struct ReplicaIntake: Sendable {
   public static let creditBytes = 4 << 20
 
   /// The position sent to the leader that it has not answered yet.
-  private var question: ReplicaPosition?
+  private var question = Rare<ReplicaPosition>.none
   /// True once the leader has agreed to the last reported position.
   private var isOpen = false
   /// Deliveries that are not on disk yet, ordered by offset.
@@ -18,19 +18,19 @@ public struct ReplicaIntake: Sendable {
 
   /// Records a new question to the leader. Everything it sends before answering is ignored.
   public mutating func asked(_ position: ReplicaPosition) {
-    question = position
+    question = .some(position)
     isOpen = false
     taken = []
   }
 
   /// Returns true if the answer is for the latest question. A refusal leaves the question open.
   public mutating func answered(_ position: ReplicaPosition, _ answer: FollowerAnswer) -> Bool {
-    guard question == position else { return false }
+    guard question.value == position else { return false }
     switch answer {
     case .agreed:
-      question = nil
+      question = .none
       isOpen = true
-    case .diverged, .beginAt: question = nil
+    case .diverged, .beginAt: question = .none
     case .refused: break
     }
     return true
@@ -50,4 +50,7 @@ public struct ReplicaIntake: Sendable {
     taken.removeFirst(count)
     return bytes
   }
+
+  /// Frees memory that only a busy replica needs.
+  public mutating func rest() { if taken.isEmpty { taken = [] } }
 }

@@ -61,6 +61,8 @@ final class HTTP2Connection {
   private var pingTimer: LoopTimer?
   private var drainTimer: LoopTimer?
   private var lastReceived: Instant
+  /// From when on reading may be paused; never while it is.
+  private var pausesFrom = Instant(.min)
 
   /// Creates a connection over an open socket. Without `tls`, it is unencrypted.
   convenience init(
@@ -118,6 +120,20 @@ final class HTTP2Connection {
     connection.close(reason)
   }
 
+  /// Reads nothing more until `resumeReading`. Returns false if it is paused already, or may not be now.
+  func pauseReading() -> Bool {
+    guard isReady, !isDraining, loop.now >= pausesFrom else { return false }
+    pausesFrom = Instant(.max)
+    connection.stopReading()
+    return true
+  }
+
+  /// Ends a pause, and allows no other for some time.
+  func resumeReading(forAtLeast time: Duration) {
+    pausesFrom = loop.now + time
+    connection.startReading()
+  }
+
   private func watchIdleness() {
     keepaliveTimer = loop.schedule(every: options.keepalive.idle) { [self] in
       // Half the interval is enough. Otherwise, data that arrived just after the last check would delay the ping by a
@@ -156,6 +172,8 @@ extension HTTP2Connection: TLSConnectionDelegate {
   func fillPlaintext(_ buffer: UnsafeMutableRawBufferPointer) -> Int { session.fill(buffer) }
 
   var isFinished: Bool { session.isFinished }
+
+  func trim() { session.trim() }
 
   func connectionClosed(_ reason: String) {
     cancelTimers()

@@ -45,6 +45,8 @@ final class HTTP2Session {
   private let memory = SessionMemory()
   private var all: [HTTP2Stream] = []
   private var idle: [HTTP2Stream] = []
+  /// How many at the bottom of `idle` have not been needed since the last `trim`.
+  private var unneededCount = 0
   private var writable: [HTTP2Stream] = []
   private var answered: [Answered] = []
   /// The stream that was looked up last, because most incoming frames belong to the same stream as the previous one.
@@ -155,13 +157,24 @@ final class HTTP2Session {
         stream.close(role == .client && !stream.isRequestSent ? .unprocessed(reason) : .connectionLost(reason))
       }
       stream.detach()
-      stream.handler = nil
     }
     all = []
-    idle = []
+    (idle, unneededCount) = ([], 0)
     latest = nil
     writable = []
     answered = []
+  }
+
+  /// Frees the objects of streams that have not been needed since the last call. Must not be called from a stream's
+  /// handler.
+  func trim() {
+    defer { unneededCount = idle.count }
+    guard unneededCount > 0 else { return }
+    for stream in idle[..<unneededCount] { stream.detach() }
+    idle.removeFirst(unneededCount)
+    all.removeAll { $0.session == nil }
+    latest = nil
+    memory.rest()
   }
 
   // MARK: The connection
@@ -316,7 +329,10 @@ final class HTTP2Session {
   }
 
   private func takeStream() -> HTTP2Stream {
-    if let stream = idle.popLast() { return stream }
+    if let stream = idle.popLast() {
+      unneededCount = min(unneededCount, idle.count)
+      return stream
+    }
     let stream = HTTP2Stream(session: self)
     all.append(stream)
     return stream

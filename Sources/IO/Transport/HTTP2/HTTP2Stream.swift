@@ -326,7 +326,8 @@ final class HTTP2Stream {
     handler?.streamClosed(end)
   }
 
-  func detach() { session = nil }
+  /// Gives up the object for good. It and its handler refer to each other.
+  func detach() { (session, handler) = (nil, nil) }
 
   private func deliver(_ message: ByteSlice, _ isCompressed: Bool) {
     guard !isWanted || isDelivering || !waiting.isEmpty else {

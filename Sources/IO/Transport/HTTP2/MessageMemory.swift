@@ -1,4 +1,5 @@
 import Bytes
+import Model
 import Synchronization
 
 /// A limit for the memory that large messages take across all connections of the process.
@@ -8,7 +9,7 @@ final class MemoryBudget: Sendable {
   static let received = MemoryBudget(bytesMax: 256 << 20)
   /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that
   /// it has queued before it may queue more.
-  static let queued = MemoryBudget(bytesMax: 128 << 20)
+  static let queued = MemoryBudget(bytesMax: 64 << 20)
 
   private let limit: Atomic<Int>
   private let held = Atomic<Int>(0)
@@ -25,6 +26,9 @@ final class MemoryBudget: Sendable {
   func hasRoom(for bytes: Int) -> Bool {
     held.load(ordering: .relaxed) + bytes <= limit.load(ordering: .relaxed)
   }
+
+  /// True from a quarter of the limit on.
+  var isGettingShort: Bool { held.load(ordering: .relaxed) >= limit.load(ordering: .relaxed) / 4 }
 
   /// Adds to the bytes in use, or subtracts if negative.
   func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
@@ -47,6 +51,9 @@ final class MessageMemory: Sendable {
 
   private struct Idle {
     var lists: [[UnsafeMutableRawPointer]] = Array(repeating: [], count: 64)
+    /// How many at the bottom of each list have not been needed since `trimmedAt`.
+    var unneeded = Array(repeating: 0, count: 64)
+    var trimmedAt: Instant?
     var bytes = 0
   }
 
@@ -81,10 +88,27 @@ final class MessageMemory: Sendable {
     return ByteSlice(copy, count: message.count)
   }
 
+  /// Frees what has not been needed for a whole `period`. Returns true if memory is left for another time.
+  func trim(at now: Instant, period: Duration) -> Bool {
+    idle.withLock { state in
+      // Every loop asks.
+      if let before = state.idle.trimmedAt, now - before < period { return state.idle.bytes > 0 }
+      state.idle.trimmedAt = now
+      for (size, count) in state.idle.unneeded.enumerated() where count > 0 {
+        for memory in state.idle.lists[size][..<count] { memory.deallocate() }
+        state.idle.lists[size].removeFirst(count)
+        state.idle.bytes -= count * Self.capacity(size)
+      }
+      for size in state.idle.lists.indices { state.idle.unneeded[size] = state.idle.lists[size].count }
+      return state.idle.bytes > 0
+    }
+  }
+
   private func take(_ size: Int) -> UnsafeMutableRawPointer {
     let reused = idle.withLock { state -> SendablePointer? in
       guard let base = state.idle.lists[size].popLast() else { return nil }
       state.idle.bytes -= Self.capacity(size)
+      state.idle.unneeded[size] = min(state.idle.unneeded[size], state.idle.lists[size].count)
       return SendablePointer(base)
     }
     if let reused { return reused.pointer }
@@ -134,6 +158,9 @@ final class SmallMessageMemory {
     let index = size - Self.sizeClassMin
     return spares[index].take(or: ByteStorage(capacity: 1 << size))
   }
+
+  /// Frees the memory that no message refers to.
+  func rest() { for index in spares.indices { spares[index].removeFree() } }
 }
 
 /// A pointer to memory to which nothing else refers.

@@ -23,6 +23,8 @@ final class SessionMemory {
   private static let listsCount = 9
   /// The maximum amount of unused memory to keep.
   private static let bytesMax = 256 << 10
+  /// Only the room for frames is this large.
+  private static let frameBytesMin = 128 << 10
 
   private let lists: UnsafeMutablePointer<Lists>
   /// The allocator's functions. nghttp2 copies this struct.
@@ -45,6 +47,13 @@ final class SessionMemory {
   }
 
   deinit {
+    rest()
+    lists.deinitialize(count: 1)
+    lists.deallocate()
+  }
+
+  /// Frees the blocks that are kept for reuse.
+  func rest() {
     for list in lists.pointee.first.indices {
       var next = lists.pointee.first[list]
       while let piece = next {
@@ -52,8 +61,7 @@ final class SessionMemory {
         free(piece)
       }
     }
-    lists.deinitialize(count: 1)
-    lists.deallocate()
+    lists.pointee = Lists()
   }
 
   private static func take(_ count: Int, _ opaque: UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? {
@@ -72,7 +80,16 @@ final class SessionMemory {
     }
     let head = memory.bindMemory(to: Head.self, capacity: 1)
     head.initialize(to: Head(list: list))
+    if count >= frameBytesMin { release(UnsafeMutableRawPointer(head + 1), count) }
     return UnsafeMutableRawPointer(head + 1)
+  }
+
+  /// nghttp2 makes room for the largest DATA frame, but their contents never pass through it. Pages that an earlier user
+  /// of the block has touched would stay for as long as the connection does.
+  private static func release(_ piece: UnsafeMutableRawPointer, _ count: Int) {
+    let pageBytes = Int(getpagesize())
+    let skipped = -Int(bitPattern: piece) & (pageBytes - 1)
+    madvise(piece + skipped, (count - skipped) & -pageBytes, MADV_DONTNEED)
   }
 
   private static func giveBack(_ piece: UnsafeMutableRawPointer?, _ opaque: UnsafeMutableRawPointer?) {

@@ -8,8 +8,14 @@ final class ConnectionFacts: Sendable {
   let remoteAddress: String
   let peer: PeerIdentity?
   let node: String?
+  /// Where to find the connection, if it may be paused.
+  let pausable: (server: LoopBound<ServerLoop>, connection: ObjectIdentifier)?
 
-  init(loop: EventLoop, remoteAddress: String, peer: PeerIdentity?, node: String?) {
+  init(
+    loop: EventLoop, remoteAddress: String, peer: PeerIdentity?, node: String?,
+    pausable: (server: LoopBound<ServerLoop>, connection: ObjectIdentifier)? = nil
+  ) {
+    self.pausable = pausable
     self.loop = loop
     self.remoteAddress = remoteAddress
     self.peer = peer
@@ -50,6 +56,13 @@ public struct CallContext: Sendable {
   /// False while received messages take up half of their memory. The rest is for requests, not for what only passes
   /// through to a caller.
   public var hasRoomToPassOn: Bool { MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
+  /// True while received messages take up a quarter of their memory, so that callers should be slowed down.
+  public static var isMemoryGettingShort: Bool { MemoryBudget.received.isGettingShort }
+  /// Reads nothing from the caller's connection while that `isNeeded`, for at most a second. Call it on `loop`. Nodes
+  /// are not paused, because they act for many callers.
+  public func pauseConnection(while isNeeded: @escaping () -> Bool) {
+    if let (server, connection) = facts.pausable { server.value.pause(connection, while: isNeeded) }
+  }
   /// Adds to the memory that counts as used by responses being made, or subtracts if negative.
   public func reserve(_ bytes: Int) { MemoryBudget.queued.add(bytes) }
 

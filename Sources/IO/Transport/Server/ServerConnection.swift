@@ -18,9 +18,11 @@ final class ServerConnection: HTTP2ConnectionOwner {
   }
 
   func connectionReady(_ connection: HTTP2Connection) {
+    let isNode = connection.peer?.authority == .node
     facts = ConnectionFacts(
-      loop: facts.loop, remoteAddress: facts.remoteAddress, peer: connection.peer, node: facts.node)
-    if connection.peer?.authority == .node { connection.session.trustPeer() }
+      loop: facts.loop, remoteAddress: facts.remoteAddress, peer: connection.peer, node: facts.node,
+      pausable: isNode ? nil : (LoopBound(server, on: facts.loop), ObjectIdentifier(connection)))
+    if isNode { connection.session.trustPeer() }
   }
 
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock, on connection: HTTP2Connection) {

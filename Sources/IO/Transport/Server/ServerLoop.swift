@@ -10,6 +10,7 @@ final class ServerLoop {
   private let shared: ServerShared
   private var listeners: [(listener: Listener, looks: LoopTimer)] = []
   private var connections: [ObjectIdentifier: HTTP2Connection] = [:]
+  private lazy var readPauses = ReadPauses(loop)
   private var isDraining = false
   private var drained: [() -> Void] = []
 
@@ -117,5 +118,10 @@ final class ServerLoop {
     let drained = self.drained
     self.drained = []
     for done in drained { done() }
+  }
+
+  /// Stops reading from a connection, if it is still open.
+  func pause(_ connection: ObjectIdentifier, while isNeeded: @escaping () -> Bool) {
+    if let connection = connections[connection] { readPauses.pause(connection, while: isNeeded) }
   }
 }

@@ -7,6 +7,8 @@ final class LoopBuffers {
   /// The size of the buffer for ciphertext: a whole staging buffer, plus room for handshake messages.
   static let wireBytes = StagingBuffer.byteCount + (64 << 10)
   private static let spareMax = 16
+  /// How long memory is kept for the next burst.
+  private static let trimPeriod = Duration.seconds(2)
 
   /// The loop to which the buffers belong.
   let loop: EventLoop
@@ -20,6 +22,9 @@ final class LoopBuffers {
   private var spares: [UnsafeMutableRawPointer] = []
   private var marked: [TLSConnection] = []
   private var postponed: [TLSConnection] = []
+  /// The connections that may have memory to give back.
+  private var used: [ObjectIdentifier: TLSConnection] = [:]
+  private var isTrimComing = false
 
   private init(_ loop: EventLoop) {
     self.loop = loop
@@ -82,6 +87,31 @@ final class LoopBuffers {
     swap(&marked, &postponed)
     // An empty job prevents the loop from sleeping before the next tick.
     loop.execute {}
+  }
+
+  // MARK: Giving back what a burst has left behind
+
+  /// Trims the memory of `connection` and of the loop from time to time, until both have been quiet for a while.
+  func trimLater(_ connection: TLSConnection) {
+    used[ObjectIdentifier(connection)] = connection
+    if !isTrimComing { scheduleTrim() }
+  }
+
+  /// Called when a connection has nothing left to trim.
+  func forget(_ connection: TLSConnection) { used[ObjectIdentifier(connection)] = nil }
+
+  private func scheduleTrim() {
+    isTrimComing = true
+    loop.schedule(after: Self.trimPeriod) { [unowned self] in trim() }
+  }
+
+  private func trim() {
+    for connection in used.values { connection.trim() }
+    for spare in spares { spare.deallocate() }
+    spares.removeAll(keepingCapacity: true)
+    smallMessages.rest()
+    isTrimComing = false
+    if MessageMemory.shared.trim(at: loop.now, period: Self.trimPeriod) || !used.isEmpty { scheduleTrim() }
   }
 }
 

@@ -4,6 +4,7 @@ import Runtime
 /// The socket operations that a connection needs, as a protocol for testing.
 protocol ByteLink: AnyObject {
   func startReading()
+  func stopReading()
   func tryWrite(_ bytes: UnsafeRawBufferPointer) -> WriteResult
   func write(owned base: UnsafeMutableRawPointer, range: Range<Int>, done: @escaping (Bool) -> Void)
   func close()
@@ -23,6 +24,8 @@ protocol TLSConnectionDelegate: AnyObject {
   func fillPlaintext(_ buffer: UnsafeMutableRawBufferPointer) -> Int
   /// True if there is nothing more to send or receive, so that the connection can be closed.
   var isFinished: Bool { get }
+  /// Frees memory that has not been needed since the last call.
+  func trim()
   /// The connection has closed for this reason. This is the last call.
   func connectionClosed(_ reason: String)
 }
@@ -61,6 +64,8 @@ final class TLSConnection: TCPSocketDelegate {
   private var reason: String?
   private var isMarked = false
   private var isWriting = false
+  /// Whether it has been used since its memory was last trimmed; nil if there is nothing left to trim.
+  private var wasUsed: Bool?
   private var late: [UInt8] = []
   private var lingerTimer: LoopTimer?
 
@@ -87,11 +92,27 @@ final class TLSConnection: TCPSocketDelegate {
     if tls == nil { secured() } else { shakeHands() }
   }
 
+  /// Reads nothing more from the socket until `startReading`. What has been read is still delivered.
+  func stopReading() { link.stopReading() }
+
+  func startReading() { link.startReading() }
+
   /// Schedules a flush at the end of this tick.
   func setNeedsFlush() {
     guard !isMarked else { return }
     isMarked = true
     buffers.mark(self)
+    if wasUsed == nil, phase != .closed { buffers.trimLater(self) }
+    wasUsed = true
+  }
+
+  /// Frees memory that has not been needed since the last call.
+  func trim() {
+    delegate?.trim()
+    guard wasUsed == false else { return wasUsed = false }
+    wasUsed = nil
+    buffers.forget(self)
+    if phase == .open { tls?.freeBuffers() }
   }
 
   /// Closes the connection immediately. The delegate is notified later.
@@ -127,6 +148,7 @@ final class TLSConnection: TCPSocketDelegate {
   func closed(_ error: RuntimeError?) {
     phase = .closed
     lingerTimer?.cancel()
+    buffers.forget(self)
     let delegate = self.delegate
     self.delegate = nil
     delegate?.connectionClosed(reason ?? error?.description ?? "the connection was closed")

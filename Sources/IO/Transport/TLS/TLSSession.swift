@@ -48,6 +48,13 @@ final class TLSSession {
       commonName: X509Certificate.commonName(of: certificate), authority: authority)
   }
 
+  /// Frees OpenSSL's 35 KB for records, unless one is under way. They come back when they are needed.
+  func freeBuffers() {
+    // Before 3.0.14, OpenSSL would free a record of which it has read only the header (CVE-2024-4741).
+    guard String(cString: SSL_rstate_string(ssl)) == "RH", SSL_has_pending(ssl) == 0 else { return }
+    SSL_free_buffers(ssl)
+  }
+
   /// Why the handshake failed, or the first read, which is when a client learns that a TLS 1.3 server has refused it.
   /// Clears the error queue.
   func takeFailure() -> TLSError {

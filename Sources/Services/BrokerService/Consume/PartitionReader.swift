@@ -217,17 +217,25 @@ final class PartitionReader {
       answer.batches = read.batches
       return completion(.answer(answer))
     }
-    let from = position
     if read.batches.count <= Self.quickBytesMax {
-      let parts = PartsRead.take(from: read, at: from, bytesMax: bytesMax, .quick)
+      let parts = PartsRead.take(from: read, into: emptyParts(bytesMax), .quick)
       if let parts = parts.present { return take(parts, bytesMax, completion) }
     }
-    besideLoop(partition.loop) {
-      PartsRead.take(from: read, at: from, bytesMax: bytesMax, .readAhead)
-    } completion: { [self] parts in
-      guard !isCancelled else { return }
-      take(parts.present ?? .failure(.overloaded(waitingBytes: read.batches.count)), bytesMax, completion)
+    partition.readAhead.decodings.add { [self] done in
+      guard !isCancelled else { return done() }
+      let empty = emptyParts(bytesMax)
+      besideLoop(partition.loop) {
+        PartsRead.take(from: read, into: empty, .readAhead)
+      } completion: { [self] parts in
+        defer { done() }
+        guard !isCancelled else { return }
+        take(parts.present ?? .failure(.overloaded(waitingBytes: read.batches.count)), bytesMax, completion)
+      }
     }
+  }
+
+  private func emptyParts(_ bytesMax: Int) -> PartsOfRecords {
+    PartsOfRecords(from: position, bytesMax: bytesMax, room: partition.readAhead.room)
   }
 
   private func take(

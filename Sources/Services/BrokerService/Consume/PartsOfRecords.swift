@@ -19,14 +19,19 @@ struct PartsOfRecords {
   /// The memory that all parts take, and the part that is open.
   private var heldBytes = (all: 0, open: 0)
   private let bytesMax: Int
+  /// No further batch is begun at this much memory.
+  private let room: Int
   private var parts: [StructuredRecords] = []
   private var records: [NewswireV1.Record] = []
   private var bytes = 0
 
-  init(from: Offset, bytesMax: Int) {
+  init(from: Offset, bytesMax: Int, room: Int = heldBytesMax) {
     self.from = from
     self.bytesMax = bytesMax
+    self.room = room
   }
+
+  var isFull: Bool { heldBytes.all >= room }
 
   /// Adds the records of a batch. If it cannot be decompressed, none is added.
   mutating func add(_ batch: RecordBatchView, _ decompressor: @escaping Decompressor) throws(RecordBatchError) {
@@ -91,16 +96,16 @@ struct PartsRead: Sendable {
   /// Where to continue: the end of the read, or of what could be decompressed and held.
   let nextOffset: Offset
 
-  /// Decodes the records from `offset` on, in parts of about `bytesMax` bytes, as far as `allowance` permits. Returns
-  /// nil if that does not cover even the first batch.
+  /// Decodes the records of `read` into the `empty` parts, as far as `allowance` permits. Returns nil if that does not
+  /// cover even the first batch.
   static func take(
-    from read: LogRead, at offset: Offset, bytesMax: Int, _ allowance: UnpackAllowance
+    from read: LogRead, into empty: PartsOfRecords, _ allowance: UnpackAllowance
   ) -> Result<PartsRead?, LogFailure> {
     Result { () throws(LogFailure) in
       let bytes = try read.batches.contents()
       do throws(RecordBatchError) {
         return try bytes.withUnsafeBytes { bytes throws(RecordBatchError) in
-          try open(bytes, of: read, PartsOfRecords(from: offset, bytesMax: bytesMax), allowance)
+          try open(bytes, of: read, empty, allowance)
         }
       } catch {
         throw .damaged(file: "a segment", position: read.position, finding: "\(error)")
@@ -126,6 +131,9 @@ struct PartsRead: Sendable {
       }
       if let stop = parts.stoppedAt { return PartsRead(parts: parts.finish(at: stop), nextOffset: stop) }
       expected = batch.header.nextOffset
+      if parts.isFull, expected < read.nextOffset {
+        return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)
+      }
     }
     guard expected == read.nextOffset else { throw .invalidField("lastOffset", expected.rawValue - 1) }
     return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)

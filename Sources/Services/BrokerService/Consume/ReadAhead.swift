@@ -14,11 +14,18 @@ final class ReadAhead {
   /// Beyond this, callers lose what was decoded for them if they have been away for `patience`.
   private static let bytesUsual = 16 << 20
   /// Beyond this, all but the latest do.
-  private static let bytesMax = 64 << 20
+  private static let bytesMax = 32 << 20
+  /// Enough for an answer of the usual size.
+  private static let roomMin = 2 << 20
   private static let patience = Duration.seconds(1)
 
+  /// Reads are decoded beside the loop only two at a time, so that each is counted before the next one begins.
+  let decodings = Turns(atOnce: 2)
   private var holders: [ObjectIdentifier: Holder] = [:]
   private var bytes = 0
+
+  /// How much a reader may decode at once. The more the others hold, the less, or they would keep displacing each other.
+  var room: Int { max((Self.bytesMax - bytes) / 2, Self.roomMin) }
 
   /// Notes how many bytes `reader` holds after a request, and makes others drop theirs if that is too much together.
   func note(_ reader: PartitionReader, holds held: Int, at now: Instant) {
@@ -27,11 +34,20 @@ final class ReadAhead {
     while bytes + held > Self.bytesUsual, let oldest = holders.values.min(by: { $0.askedAt < $1.askedAt }),
       bytes + held > Self.bytesMax || now - oldest.askedAt > Self.patience
     {
-      oldest.reader.dropPrepared()
-      forget(oldest.reader)
+      drop(oldest.reader)
     }
     holders[ObjectIdentifier(reader)] = Holder(reader: reader, bytes: held, askedAt: now)
     bytes += held
+  }
+
+  /// Drops what was decoded for callers that have stayed away.
+  func rest(at now: Instant) {
+    for holder in holders.values where now - holder.askedAt > Self.patience * 5 { drop(holder.reader) }
+  }
+
+  private func drop(_ reader: PartitionReader) {
+    reader.dropPrepared()
+    forget(reader)
   }
 
   private func forget(_ reader: PartitionReader) {

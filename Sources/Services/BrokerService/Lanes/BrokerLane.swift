@@ -1,9 +1,11 @@
 internal import Bytes
 internal import ClusterMetadata
+internal import Compression
 internal import DiskIO
 internal import Model
 internal import Observability
 internal import Partition
+internal import RecordBatch
 internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
@@ -54,8 +56,6 @@ final class BrokerLane {
   let produceSpares = ProduceSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)
   let recordDeletions = RecordDeletions()
-  /// `turn` at the last visits. If it is still the same, there has been no produce request.
-  private var visitedAtTurn = 0
   private var awaited = Slots<any AwaitedProduce>()
   /// The small writes of this tick.
   let sharedBatches = SharedBatches()
@@ -71,6 +71,7 @@ final class BrokerLane {
   let proposals: InSyncProposals
   /// The length of one turn of visits.
   static let visitInterval = Duration.milliseconds(500)
+  private static let turnsToRest = 10
   private static let checkpointPause = Duration.milliseconds(25)
   private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, countMax: 512)
   /// The state of the disks.
@@ -125,9 +126,16 @@ final class BrokerLane {
       resized.insert(partition.place)
     }
     takeCheckpoints()
+    if visits.turn.isMultiple(of: Self.turnsToRest) { rest() }
+  }
+
+  /// Frees what a burst has left behind. It does so under load too, where that costs next to nothing: otherwise a
+  /// trickle of requests would keep all of it.
+  private func rest() {
     disk.rest()
-    if turn == visitedAtTurn { produceSpares.removeAll() }
-    visitedAtTurn = turn
+    produceSpares.removeAll()
+    readAhead.rest(at: loop.now)
+    CompressionCodec.rest()
   }
 
   /// Notes how many bytes of a replica would have to be read after a crash; `before` is the number noted last.
@@ -213,7 +221,9 @@ final class BrokerLane {
   /// Appends to the replica of `place`. Refuses if it is not here.
   func append(_ write: BatchesToAppend, to place: TopicPartition, for caller: any AppendCaller, part: Int = 0) {
     do throws(Refusal) {
-      try partition(place).append(write, at: wallClock(), for: caller, part: part)
+      let partition = try partition(place)
+      if let pace = WritePace(for: write, to: partition.log), pace.mustWait { caller.slowDown(to: pace) }
+      partition.append(write, at: wallClock(), for: caller, part: part)
     } catch {
       caller.appended(part, .failure(error))
     }

@@ -13,7 +13,6 @@ internal import SegmentedLog
 ///
 /// `Partition` makes the decisions. This class carries them out and reports the log's progress back.
 final class LocalPartition {
-  let place: TopicPartition
   let log: PartitionLog
   let folder: UUID128
   private(set) var state: Partition
@@ -62,7 +61,6 @@ final class LocalPartition {
   init(
     _ opened: OpenedLog, in folder: UUID128, on lane: BrokerLane, of broker: BrokerID, _ assignment: ReplicaAssignment
   ) {
-    place = assignment.place
     self.folder = folder
     self.lane = lane
     log = PartitionLog(opened, on: lane.disk)
@@ -73,6 +71,8 @@ final class LocalPartition {
     log.owner = ear
     update(assignment)
   }
+
+  var place: TopicPartition { state.id }
 
   /// The loop that owns this replica.
   var loop: EventLoop { lane.loop }
@@ -369,7 +369,9 @@ final class LocalPartition {
     roomForEffects = []
     if readers?.isEmpty == true { readers = nil }
     if deletions.isEmpty { deletions = [:] }
+    state.rest()
     log.rest()
+    lane.replication.rest(place)
   }
 
   /// Takes a checkpoint, so that less has to be read after a crash.

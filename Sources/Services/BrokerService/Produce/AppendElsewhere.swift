@@ -50,6 +50,8 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
     owner.loop.handOver(to: home) { self.comeBack() }
   }
 
+  func slowDown(to pace: WritePace) { owner.loop.handOver(to: home) { self.caller?.slowDown(to: pace) } }
+
   private func comeBack() {
     if let outcome = outcome.take() { caller.take()?.appended(part, outcome) }
     window.take()?.leaveConvoy(to: place)

@@ -24,6 +24,13 @@ struct BatchesToAppend: Sendable {
 protocol AppendCaller: AnyObject {
   /// `part` is the number that the caller gave to the append.
   func appended(_ part: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>)
+  /// Called before that if the disk is behind.
+  func slowDown(to pace: WritePace)
+}
+
+extension AppendCaller {
+  /// Callers without a connection of their own cannot be slowed down.
+  func slowDown(to pace: WritePace) {}
 }
 
 /// Records whose callers wait for an answer. A lane watches their deadline, and does not stop before they are answered.

@@ -451,7 +451,9 @@ final class ProduceOperation {
   }
 }
 
-extension ProduceOperation: AppendCaller, AwaitedProduce {}
+extension ProduceOperation: AppendCaller, AwaitedProduce {
+  func slowDown(to pace: WritePace) { if isAwaited { context.pauseConnection { pace.mustWait } } }
+}
 
 extension ProduceOperation {
   /// The response in a stream, where a refusal is a message like any other.

@@ -52,7 +52,7 @@ final class ProduceStream: StreamHandler {
     self.call = call
     self.calls = calls
     lane = calls.lanes.here(call.loop)
-    ending = lane.whenStopping { [weak self] in self?.finishIfDone() }
+    ending = lane.whenStopping { [self] in finishIfDone() }
     // Some clients send nothing before they have the headers.
     call.sendHeaders()
     finishIfDone()

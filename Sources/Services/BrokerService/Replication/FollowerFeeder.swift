@@ -21,7 +21,7 @@ final class FollowerFeeder {
 
     init(_ partition: LocalPartition) {
       self.partition = partition
-      topicID = partition.place.topic.bytes
+      topicID = partition.lane.replication.bytes(of: partition.place.topic)
     }
   }
 
@@ -68,6 +68,8 @@ final class FollowerFeeder {
     _ position: ReplicaPosition, _ answer: FollowerAnswer, of place: TopicPartition, _ partition: LocalPartition?
   ) {
     let credit = asking.removeValue(forKey: place)
+    // Thousands ask at once, and a dictionary never shrinks.
+    if asking.isEmpty { asking = [:] }
     outgoing.append(NewswireInternalV1.ReplicateResponse(place, position, answer))
     guard case .agreed(let highWatermark, let logStart) = answer, let credit, let partition else { return }
     var told = news(of: partition)

@@ -26,6 +26,7 @@ final class LaneReplication: DeferredWork {
   private unowned let lane: BrokerLane
   private let settings: ReplicationSettings
   private var isClosed = false
+  private var latestTopic: (id: TopicID, bytes: [UInt8])?
 
   // As a follower.
   private var links: [BrokerID: LeaderLink] = [:]
@@ -68,6 +69,9 @@ final class LaneReplication: DeferredWork {
     links[leader]?.tell(leaderEpoch, held, logStart, for: partition.place)
   }
 
+  /// Frees memory that a replica needs only while it is busy.
+  func rest(_ place: TopicPartition) { if let leader = leaders[place] { links[leader]?.rest(place) } }
+
   private func leave(_ leader: BrokerID, _ place: TopicPartition) {
     leaders[place] = nil
     guard let link = links[leader] else { return }
@@ -85,6 +89,14 @@ final class LaneReplication: DeferredWork {
   }
 
   // MARK: Both
+
+  /// The topic's id as messages have it. Partitions that come one after another share its memory.
+  func bytes(of topic: TopicID) -> [UInt8] {
+    if let latestTopic, latestTopic.id == topic { return latestTopic.bytes }
+    let bytes = topic.bytes
+    latestTopic = (topic, bytes)
+    return bytes
+  }
 
   /// Called when the replica's role has changed or it has been removed.
   func forget(_ place: TopicPartition) {

@@ -33,7 +33,7 @@ final class LeaderLink: DeferredWork {
 
     init(_ partition: LocalPartition) {
       self.partition = partition
-      topicID = partition.place.topic.bytes
+      topicID = partition.lane.replication.bytes(of: partition.place.topic)
     }
   }
 
@@ -98,6 +98,8 @@ final class LeaderLink: DeferredWork {
           heldOffset: held.rawValue, logStartOffset: logStart.rawValue, creditBytes: Int64(credit)))
     }
   }
+
+  func rest(_ place: TopicPartition) { followers[place]?.intake.rest() }
 
   /// Stops following for this replica.
   func forget(_ place: TopicPartition) {

@@ -1,0 +1,28 @@
+internal import Bytes
+internal import DiskIO
+internal import Transport
+
+/// Decides when producers have to wait for a disk, so that their writes need not be refused.
+struct WritePace: Sendable {
+  /// With less waiting, a disk would not always have work.
+  private static let backlogBytesMin = 4 << 20
+  /// Smaller writes are not what a disk is behind with, and their callers care about every millisecond.
+  private static let writeBytesMin = 4 << 10
+
+  private let backlog: DiskBacklog
+  private let bytesMax: Int
+
+  /// Nil if the caller of `write` need not be considered.
+  init?(for write: borrowing BatchesToAppend, to log: PartitionLog) {
+    guard log.waitingBytes >= Self.backlogBytesMin, write.batches.reduce(0, { $0 + $1.count }) >= Self.writeBytesMin
+    else { return nil }
+    backlog = log.backlog
+    bytesMax = log.waitingBytesMax
+  }
+
+  /// True from half of the limit on, which leaves room for what is under way. Earlier if all disks together take much
+  /// memory.
+  var mustWait: Bool {
+    backlog.bytes >= (CallContext.isMemoryGettingShort ? Self.backlogBytesMin : bytesMax / 2)
+  }
+}

@@ -1,0 +1,98 @@
+"""A broker takes under 200 MB however it is loaded, and under 30 MB afterwards, while its clients stay connected."""
+
+import os
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+import pytest
+
+from Harness import kafka
+from Harness.cluster import Cluster, programs, until
+from Harness.stubs import broker, types
+from test_slow_readers import resident_bytes
+
+pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
+
+
+def connect(cluster):
+    """A channel with a connection of its own."""
+    alone = [("grpc.use_local_subchannel_pool", 1)]
+    return grpc.secure_channel(f"localhost:{cluster.port('broker')}", cluster.credentials(), alone)
+
+
+def request(topic, count, size):
+    return broker.ProduceRequest(topic=topic, records=[types.Record(value=os.urandom(size)) for _ in range(count)])
+
+
+def is_written(answer):
+    return not answer.HasField("error") and not any(part.HasField("error") for part in answer.partitions)
+
+
+def stream_large_requests(client):
+    assert all(map(is_written, client.ProduceStream(iter([request("written", 1000, 1000)] * 3), timeout=120)))
+
+
+def call_many_times(client):
+    calls = [client.Produce.future(request("written", 1, 3000), timeout=120) for _ in range(50)]
+    assert all(is_written(call.result()) for call in calls)
+
+
+def replay(client):
+    wanted = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="read", beginning=True)], until_end=True)
+    assert sum(len(answer.records) for answer in client.Consume(wanted, timeout=120)) == 50_000
+
+
+def test_what_a_load_has_taken_is_given_back(tmp_path):
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
+        pid = cluster.pid("broker-1")
+        cluster.create_topic("written", 6, **{"compression.type": "zstd"})
+        cluster.create_topic("read")
+        for _ in range(10):
+            assert is_written(cluster.broker().Produce(request("read", 5000, 100), timeout=60))
+        channels = [connect(cluster) for _ in range(100)]
+        clients = [type(cluster.broker())(channel) for channel in channels]
+        sizes, is_over = [], threading.Event()
+
+        def watch():
+            while not is_over.wait(0.02):
+                sizes.append(resident_bytes(pid))
+
+        def is_small():
+            # A trickle of writes must not keep the memory of a flood.
+            assert is_written(clients[0].Produce(request("written", 1, 100), timeout=60))
+            time.sleep(0.1)
+            return resident_bytes(pid) < 30e6
+
+        with ThreadPoolExecutor(len(clients) + 1) as threads:
+            threads.submit(watch)
+            try:
+                for load in (stream_large_requests, call_many_times, replay):
+                    list(threads.map(load, clients))
+                batches = "bench produce --batch-bytes 1MiB --producers 16 --clients 16 --records 200000 --warm-up 0"
+                assert cluster.run(*batches.split(), seconds=120).returncode == 0
+            finally:
+                is_over.set()
+        assert max(sizes) < 200e6
+        until("less than 30 MB", is_small, 60)
+        # What connections have given up comes back when they are used.
+        for client in clients:
+            assert is_written(client.Produce(request("written", 1, 50_000), timeout=60))
+        for channel in channels:
+            channel.close()
+
+
+def test_writers_that_are_faster_than_the_disk_are_slowed_down_and_not_refused(tmp_path):
+    batch = kafka.encode([kafka.Record(os.urandom(1000))] * 1000)
+    limit = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "32MiB"}
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=limit) as cluster:
+        cluster.create_topic("written", 6)
+
+        def write(number):
+            requests = [broker.ProduceRequest(topic="written", partition=number % 6, batches=batch)] * 100
+            with connect(cluster) as channel:
+                return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(iter(requests), timeout=120)))
+
+        with ThreadPoolExecutor(8) as threads:
+            assert list(threads.map(write, range(8))) == [100] * 8
