@@ -26,7 +26,7 @@ extension ProduceSender {
       failed(turn, error)
     }
     tellInOrder(turn.slot)
-    pumpSoon()
+    pump()
   }
 
   /// Fails a request whose broker has lost its leadership and has not answered.

@@ -9,7 +9,7 @@ internal import Transport
 /// Sends the accumulator's batches as the scheduler decides, and reports their outcomes.
 ///
 /// Belongs to the client's loop.
-final class ProduceSender: DeferredWork {
+final class ProduceSender {
   /// A request that has been taken but whose outcome has not been reported yet.
   final class Request {
     let run: ProduceRun
@@ -57,7 +57,6 @@ final class ProduceSender: DeferredWork {
   private(set) var identity: ProducerIdentity?
   private var lingerTimer: (at: Instant, timer: LoopTimer)?
   private var sweepTimer: LoopTimer?
-  private var isPumpComing = false
   private var streams: [AsyncStream<Acknowledged>.Continuation] = []
   private var listener: Int?
   private var closer: Int?
@@ -249,18 +248,6 @@ final class ProduceSender: DeferredWork {
         self?.sweep()
       }
     }
-  }
-
-  /// Sends after the other answers that have arrived together.
-  func pumpSoon() {
-    guard !isPumpComing else { return }
-    isPumpComing = true
-    loop.finishLater(self)
-  }
-
-  func finishDeferred() {
-    isPumpComing = false
-    pump()
   }
 
   /// True if records wait until it is known whether earlier ones have been lost.
