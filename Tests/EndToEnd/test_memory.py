@@ -1,4 +1,4 @@
-"""A broker takes under 200 MB however it is loaded, and under 30 MB afterwards, while its clients stay connected."""
+"""A broker takes under 200 MB with a mix of loads, and under 30 MB afterwards, while its clients stay connected."""
 
 import os
 import threading
