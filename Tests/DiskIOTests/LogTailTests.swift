@@ -69,14 +69,13 @@ struct LogTailTests {
     try await log.close()
   }
 
-  @Test("memory is given up when nobody reads there any more, and is not used for large batches")
+  @Test("memory is given up when nobody reads there any more")
   func rest() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let log = try await bench.open(bench.folder())
     #expect(try await read(log, Offset(0)) == nil)
     _ = try await log.append([batch(1, bytes: 40_000), batch(1)])
-    #expect(try await read(log, Offset(0), bytesMax: 1)?.isInMemory == false)
     #expect(try await read(log, Offset(1))?.isInMemory == true)
     func pass() async throws {
       try await log.get { $0.applyRetention(now: wallClock(), highWatermark: Offset(0)) }
@@ -87,6 +86,38 @@ struct LogTailTests {
     try await pass()
     try await pass()
     #expect(try await read(log, Offset(4))?.isInMemory == false)
+    try await log.close()
+  }
+
+  @Test("large batches are kept for consumers, not for followers", arguments: [false, true])
+  func large(isFollower: Bool) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    let content = try batch(1, bytes: 100_000)
+    try await log.get { _ = try $0.read(from: .zero, bytesMax: 1, below: .zero, deleted: isFollower) }
+    _ = try await log.append([content])
+    let found = try await read(log, .zero)
+    #expect(found?.isInMemory == !isFollower && found?.bytes == stamped(content, 0))
+    try await log.close()
+  }
+
+  @Test("large batches stay until they are acknowledged, and are no longer copied for consumers that fall behind")
+  func largeInFlight() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    let content = try batch(1, bytes: 1_000_000)
+    func isInMemory(_ offset: Int64) async throws -> Bool? { try await read(log, Offset(offset))?.isInMemory }
+    #expect(try await isInMemory(0) == nil)
+    for first in stride(from: Int64(0), to: 28, by: 7) {
+      _ = try await log.append([[UInt8]](repeating: content, count: 7), sync: .never)
+      try await log.get { $0.acknowledged(before: $0.logEndOffset) }
+      for offset in first..<first + 7 { #expect(try await isInMemory(offset) == true) }
+    }
+    #expect(try await isInMemory(20) == false)
+    _ = try await log.append([[UInt8]](repeating: content, count: 12), sync: .never)
+    for offset in Int64(28)..<40 { #expect(try await isInMemory(offset) == false) }
     try await log.close()
   }
 

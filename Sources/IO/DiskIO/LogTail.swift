@@ -1,16 +1,20 @@
 internal import Bytes
+internal import Model
 internal import SegmentedLog
 internal import Synchronization
 
-/// A log's latest small batches, kept in memory for readers at its end, so that these do not read them from the file
-/// again.
+/// A log's latest batches, kept in memory for readers at its end, so that these do not read them from the file again.
 ///
-/// Only kept while somebody reads there. Belongs to the log's loop.
+/// Only kept while somebody reads there. Large batches are kept only for consumers, for whom a read from the file would
+/// also have to be verified. For followers, it costs no more than the copy. Belongs to the log's loop.
 struct LogTail {
-  /// Larger batches are left to the page cache: copying them costs more than reading them from there.
-  private static let batchBytesMax = 16 << 10
+  private static let smallBytesMax = 16 << 10
   /// Chunks grow with the traffic, so that the memory is enough for thousands of quiet logs.
-  private static let chunkBytes = (2 << 10)...(64 << 10)
+  private static let smallChunkBytes = (2 << 10)...(64 << 10)
+  /// Large batches share a chunk of up to this size, and so an answer.
+  private static let largeChunkBytesMax = 512 << 10
+  /// How much is copied for consumers who have stopped keeping up, in units of `smallBytesMax`: 8 MiB.
+  private static let creditMax: UInt16 = 512
 
   /// Consecutive batches of one segment.
   private struct Chunk {
@@ -18,67 +22,91 @@ struct LogTail {
     /// The position of the first batch in the segment.
     let segment: SegmentID
     let position: Int
+    let isForLarge: Bool
     var count = 0
+    /// The offset after the last batch.
+    var nextOffset = Offset.zero
   }
 
   private let memory: TailMemory
-  /// At most two, the newer one last.
+  /// The newest one last.
   private var chunks: [Chunk] = []
   /// The log layout that the positions refer to.
   private var layout: UInt32 = 0
+  /// How much more of large batches is copied before a consumer has to read here again.
+  private var credit: UInt16 = 0
   private var isWanted = false
   /// True if somebody has read here since the last `rest`.
   private var wasRead = false
 
   init(_ memory: TailMemory) { self.memory = memory }
 
-  /// Called when a reader has reached the end of the log and will want the next batches.
-  mutating func want() {
+  /// Called when a reader has reached the end of the log, or read from here, and will want the next batches.
+  mutating func want(byConsumer isConsumer: Bool) {
     isWanted = true
     wasRead = true
+    if isConsumer { credit = Self.creditMax }
   }
 
   /// Frees the memory if nobody has read here since the last call.
   mutating func rest() {
-    if !wasRead {
-      isWanted = false
-      chunks = []
-    }
+    if !wasRead { (isWanted, credit, chunks) = (false, 0, []) }
     wasRead = false
   }
 
   /// Frees the memory until the next append. Used when the log is idle and its readers have caught up.
   mutating func letGo() { chunks = [] }
 
-  /// Adds a batch appended at `place`, if there are readers for it.
-  mutating func append(_ head: UnsafeRawBufferPointer, _ body: ByteSlice, at place: LogPosition, layout: UInt32) {
+  /// Adds the batch that `log` has just appended at `place`, if there are readers for it.
+  mutating func append(
+    _ head: UnsafeRawBufferPointer, _ body: ByteSlice, at place: LogPosition, of log: borrowing SegmentedLog
+  ) {
+    guard isWanted else { return }
     let count = head.count + body.count
-    guard isWanted, count <= Self.batchBytesMax, hasRoom(for: count, at: place, layout) else { return }
+    if count > Self.smallBytesMax {
+      guard credit > 0 else { return chunks.removeAll(where: \.isForLarge) }
+      credit -= min(credit, UInt16(clamping: count / Self.smallBytesMax))
+    }
+    if log.layout != layout { (chunks, layout) = ([], log.layout) }
+    guard hasRoom(for: count, at: place) || addChunk(for: count, at: place, log.highWatermark) else { return }
     var chunk = chunks[chunks.count - 1]
     let target = chunk.storage.base + chunk.count
     UnsafeMutableRawBufferPointer(start: target, count: head.count).copyMemory(from: head)
     body.copy(to: target + head.count)
-    chunk.count += count
+    (chunk.count, chunk.nextOffset) = (chunk.count + count, log.logEndOffset)
     chunks[chunks.count - 1] = chunk
   }
 
-  /// Makes sure that the last chunk ends at `place` and has room for `count` bytes. Returns false if there is no
-  /// memory.
-  private mutating func hasRoom(for count: Int, at place: LogPosition, _ layout: UInt32) -> Bool {
-    if layout != self.layout {
-      chunks = []
-      self.layout = layout
+  /// True if the last chunk ends at `place` and has room for `count` bytes.
+  private func hasRoom(for count: Int, at place: LogPosition) -> Bool {
+    guard let last = chunks.last, last.segment == place.segment else { return false }
+    return last.position + last.count == place.position && last.count + count <= last.storage.capacity
+  }
+
+  /// Begins a chunk for a batch of `count` bytes. Returns false if there is no memory.
+  private mutating func addChunk(for count: Int, at place: LogPosition, _ highWatermark: Offset) -> Bool {
+    let isLarge = count > Self.smallBytesMax
+    removeOld(keeping: isLarge ? memory.room(forLarge: true) / 2 : 0, highWatermark)
+    let most = isLarge ? Self.largeChunkBytesMax : Self.smallChunkBytes.upperBound
+    // The share of a log shrinks as more of them want some.
+    let share = memory.room(forLarge: isLarge) / (isLarge ? 16 : 128)
+    let wanted = min(max(4 * count, 2 * (chunks.last?.storage.capacity ?? 0)), most, share)
+    guard let storage = memory.take(max(wanted, count, Self.smallChunkBytes.lowerBound), forLarge: isLarge) else {
+      return false
     }
-    if let last = chunks.last, last.segment == place.segment, last.position + last.count == place.position,
-      last.count + count <= last.storage.capacity
-    {
-      return true
-    }
-    if chunks.count > 1 { chunks.removeFirst() }
-    let wanted = min(max(4 * count, 2 * (chunks.last?.storage.capacity ?? 0)), Self.chunkBytes.upperBound, memory.share)
-    guard let storage = memory.take(max(wanted, count, Self.chunkBytes.lowerBound)) else { return false }
-    chunks.append(Chunk(storage: storage, segment: place.segment, position: place.position))
+    chunks.append(Chunk(storage: storage, segment: place.segment, position: place.position, isForLarge: isLarge))
     return true
+  }
+
+  /// Of small batches, one chunk stays. Large ones stay until consumers may read them, and then `bytesMax` of them.
+  private mutating func removeOld(keeping bytesMax: Int, _ highWatermark: Offset) {
+    var held = chunks.reduce(0) { $0 + $1.storage.capacity }
+    while let first = chunks.first,
+      first.isForLarge ? first.nextOffset <= highWatermark && held > bytesMax : chunks.count > 1
+    {
+      held -= first.storage.capacity
+      chunks.removeFirst()
+    }
   }
 
   /// The number of contiguous bytes available from `start`; nil if there are none.
@@ -87,11 +115,10 @@ struct LogTail {
   }
 
   /// The bytes of these batches, if they are all here and contiguous.
-  mutating func bytes(of batches: FoundBatches, layout: UInt32) -> ByteSlice? {
+  func bytes(of batches: FoundBatches, layout: UInt32) -> ByteSlice? {
     guard let chunk = chunk(at: batches.start, layout) else { return nil }
     let offset = batches.start.position - chunk.position
     guard offset + batches.sizeInBytes <= chunk.count else { return nil }
-    wasRead = true
     return ByteSlice(chunk.storage, offset: offset, count: batches.sizeInBytes)
   }
 
@@ -109,15 +136,15 @@ final class TailMemory: Sendable {
 
   private let used = Atomic<Int>(0)
 
-  /// What one log should take at most. It shrinks as more logs want some.
-  var share: Int { (Self.bytesMax - used.load(ordering: .relaxed)) / 128 }
+  /// How much is left. Large batches leave a quarter to small ones.
+  func room(forLarge isLarge: Bool) -> Int {
+    max(0, (isLarge ? Self.bytesMax / 4 * 3 : Self.bytesMax) - used.load(ordering: .relaxed))
+  }
 
-  /// Allocates `count` bytes. Returns nil if too much is in use.
-  func take(_ count: Int) -> ByteStorage? {
-    guard used.add(count, ordering: .relaxed).newValue <= Self.bytesMax else {
-      used.subtract(count, ordering: .relaxed)
-      return nil
-    }
+  /// Allocates `count` bytes. Returns nil if too much is in use. Call it on the loop.
+  func take(_ count: Int, forLarge isLarge: Bool) -> ByteStorage? {
+    guard count <= room(forLarge: isLarge) else { return nil }
+    used.add(count, ordering: .relaxed)
     return ByteStorage(base: .allocate(byteCount: count, alignment: 16), capacity: count) { [self] base, count in
       base.deallocate()
       used.subtract(count, ordering: .relaxed)
