@@ -98,8 +98,38 @@ struct ColdReadTests {
     try await log.close()
   }
 
-  @Test("whoever reads old records through leaves few of them in memory", arguments: [false, true])
-  func wake(isReopened: Bool) async throws {
+  @Test(
+    "a reader without a position waits for the reading thread only if it needs the disk", arguments: [100, 100_000])
+  func withoutHint(bytes: Int) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let content = try batch(1, bytes: bytes)
+    let writing = try await bench.open(folder)
+    _ = try await writing.append([[UInt8]](repeating: content, count: 100))
+    try await writing.close()
+    let log = try await bench.open(folder)
+    func needsThread(_ offset: Int64) async throws -> Bool {
+      let (isLookUp, read): (Bool, LogRead?) = try await log.answers { log, completion in
+        switch try log.read(from: Offset(offset), bytesMax: 1, below: Offset(100), check: .atOnce) {
+        case .read(let read): completion(.success((false, read)))
+        case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
+        case .nothing, .outOfRange: completion(.success((false, nil)))
+        }
+      }
+      #expect(try read?.batches.contents().array == stamped(content, offset))
+      return isLookUp
+    }
+    // The first one opens the files.
+    _ = try await needsThread(50)
+    for offset: Int64 in [0, 1, 37, 99] { #expect(try await !needsThread(offset)) }
+    // A small file may be read back before the loop looks again.
+    if bytes > 100, try forget(bench.file(Self.segment)) { #expect(try await needsThread(70)) }
+    try await log.close()
+  }
+
+  @Test("whoever reads old records through leaves few of them in memory", arguments: [false, true], [false, true])
+  func wake(isReopened: Bool, givesHints: Bool) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
@@ -121,7 +151,7 @@ struct ColdReadTests {
       }
       guard case .read(let read) = answer else { throw LogFailure.closed }
       #expect(try read.batches.contents().array == stamped(content, offset))
-      hint = read.next
+      if givesHints { hint = read.next }
     }
     if isForgotten { #expect(try bytesInMemory(path) < 32 << 20) }
     try await log.close()

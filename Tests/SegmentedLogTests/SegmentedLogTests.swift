@@ -152,12 +152,14 @@ struct SegmentedLogTests {
     }
     let answer = try lookUp.perform(on: host.disk)
     #expect(answer.isIndexWrong)
+    #expect(try lookUp.located(on: host.disk) == nil, "or nobody would have the index rebuilt")
     #expect(answer.batches?.start.offset == Offset(20))
     let rebuilt = try #require(host.log.indexRebuild(ofSegment: SegmentID(Offset(0)))).perform(on: host.disk)
     host.ask { log, effects in log.installIndexes(rebuilt, into: &effects) }
     try host.perform()
     #expect(host.disk.files[name]?.current == good.current)
     #expect(try lookUp.perform(on: host.disk).isIndexWrong == false)
+    #expect(try lookUp.located(on: host.disk)?.start == answer.batches?.start)
     #expect(try host.read(from: Offset(0), bytesMax: 1 << 20)?.bytes == all)
   }
 

@@ -121,7 +121,11 @@ final class SimulatedHost {
     case .nothing: return nil
     case .outOfRange(let range): throw Unexpected(what: "offset \(offset) is outside \(range)")
     case .found(let batches): found = batches
-    case .lookUp(let lookUp): found = try lookUp.perform(on: disk).batches
+    case .lookUp(let lookUp):
+      found = try lookUp.perform(on: disk).batches
+      if let located = try lookUp.located(on: disk), try located.perform(on: disk).batches != found {
+        throw Unexpected(what: "offset \(offset) is located elsewhere than it is found")
+      }
     }
     guard let found else { return nil }
     let content = disk.files[LogFile.records(found.start.segment).name]!.current

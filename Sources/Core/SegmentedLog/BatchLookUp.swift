@@ -12,15 +12,17 @@ public struct BatchLookUp: Hashable, Sendable {
   /// All batches must end at or before this offset.
   public let limit: Offset
   /// The maximum number of bytes to return; the first batch may exceed it.
-  public let bytesMax: Int
+  public internal(set) var bytesMax: Int
   /// The position of the first batch, if known.
-  public let start: LogPosition?
+  public internal(set) var start: LogPosition?
   /// The log's epoch history, used to verify the batches' leader epochs, which their checksums do not cover.
   public let epochs: LeaderEpochHistory
   let version: LogVersion
 
   /// How much `read` takes at a time of small batches. They are verified while they are in the processor's cache.
   private static let stepBytes = 128 << 10
+  /// How much `located` reads at a time: from one indexed batch to the next, if they are small.
+  private static let locatingBytes = 8 << 10
 
   /// Where the batches lie at most, unless the first one exceeds `bytesMax`; nil if its position is not known.
   public var range: Range<Int>? {
@@ -33,6 +35,26 @@ public struct BatchLookUp: Hashable, Sendable {
     public let batches: FoundBatches?
     /// True if the segment has a faulty index that should be rebuilt.
     public let isIndexWrong: Bool
+  }
+
+  /// The same lookup with a known `start`, and a `range` that covers the first batch. Reads only the index and a few
+  /// headers. Nil if they do not lead there: `perform` then finds the batch or tells why not.
+  public func located(on storage: some LogStorage) throws(LogFailure) -> BatchLookUp? {
+    guard start == nil else { return self }
+    var scanner = SegmentScanner(
+      storage: storage, segment: segment.id, end: segment.end.position, windowBytes: Self.locatingBytes)
+    var search = IndexSearch(storage: storage, segment: segment)
+    var place = try search.start(for: offset, scanner: &scanner)
+    guard !search.foundFault else { return nil }
+    while case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) {
+      guard header.nextOffset <= offset else {
+        var located = self
+        (located.start, located.bytesMax) = (place, max(bytesMax, header.sizeInBytes))
+        return located
+      }
+      place.pass(header)
+    }
+    return nil
   }
 
   /// Performs the lookup. Throws `damaged` if the batch that contains the offset is corrupt.

@@ -7,10 +7,13 @@ internal import Synchronization
 
 /// How much of one loop's writes waits for one disk folder. Can be read on any thread.
 public final class DiskBacklog: Sendable {
-  fileprivate let count = Atomic<Int>(0)
+  private let count = Atomic<Int>(0)
 
   /// The size of the batches and manifests that are not on disk yet.
   public var bytes: Int { count.load(ordering: .relaxed) }
+
+  /// Only the loop may call it, so no locked instruction is needed.
+  func add(_ more: Int) { count.store(bytes + more, ordering: .relaxed) }
 }
 
 /// The threads of one event loop for one disk folder: one writes and syncs, the other reads.
@@ -26,8 +29,6 @@ final class FolderThreads: Sendable {
     var reports: [DiskReports.Report] = []
     private var spares: [Handover] = []
     private var spareRoom = 0
-    /// The size of the batches that are not on disk yet.
-    var waitingBytes = 0 { didSet { backlog.count.store(waitingBytes, ordering: .relaxed) } }
     let backlog = DiskBacklog()
     /// Logs with unsynced batches that nobody is waiting for, to be synced together.
     var unsynced: [PartitionLog] = []
@@ -51,7 +52,7 @@ final class FolderThreads: Sendable {
 
     /// Tells a log the outcomes of its handover, which can then be used again.
     func finish(_ handover: Handover) {
-      waitingBytes -= handover.sizeInBytes
+      backlog.add(-handover.sizeInBytes)
       handover.sizeInBytes = 0
       handover.operations.removeAll(keepingCapacity: true)
       handover.writer = nil

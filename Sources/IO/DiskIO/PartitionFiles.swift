@@ -170,9 +170,12 @@ struct PartitionFiles: LogStorage, Sendable {
   /// The file's key in the cache of the disk folder.
   func key(_ file: LogFile) -> FileCache.Key { .init(log: log, file: file) }
 
+  /// Returns the file if it is open. Opening one may have to wait for the disk.
+  func opened(_ file: LogFile) -> FileReference? { cache.file(key(file)) }
+
   /// Returns the file, opening it if necessary.
   func open(_ file: LogFile) throws(LogFailure) -> FileReference {
-    if let open = cache.file(key(file)) { return open }
+    if let open = opened(file) { return open }
     return try open(file, flags: 0)
   }
 

@@ -111,7 +111,7 @@ public final class PartitionLog {
   /// Whether the log is open, failed or closed.
   public var state: SegmentedLog.State { log.state }
   /// The size of the batches and manifests, in this log and others in its folder, that are not on disk yet.
-  public var waitingBytes: Int { threads.gathering.value.waitingBytes }
+  public var waitingBytes: Int { backlog.bytes }
   /// `waitingBytes`, for other threads.
   public var backlog: DiskBacklog { threads.gathering.value.backlog }
   /// What a batch adds to `waitingBytes`. A small one takes far more memory than its own size.
@@ -179,9 +179,9 @@ public final class PartitionLog {
     precondition(header.sizeInBytes == batch.count, "an append of something that is not one batch")
     let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &effects)
     RecordBatchStamp.stamp(bytes, baseOffset: place.offset, leaderEpoch: leaderEpoch)
-    tail.append(UnsafeRawBufferPointer(bytes), body, at: place, layout: log.layout)
+    tail.append(UnsafeRawBufferPointer(bytes), body, at: place, of: log)
     let counted = isCopy ? batch.count : Self.waitingBytes(of: batch)
-    threads.gathering.value.waitingBytes += counted
+    backlog.add(counted)
     ask(head: head, body: body)
     handover?.sizeInBytes += counted
     // The writer keeps a file open until it is synced.
@@ -405,7 +405,7 @@ public final class PartitionLog {
       // Thousands of tiny segments make manifests far larger than the records that cause them.
       if case .replaceManifest(_, let bytes) = effect {
         handover.sizeInBytes += bytes.count
-        threads.gathering.value.waitingBytes += bytes.count
+        backlog.add(bytes.count)
       }
       if case .write = effect {
         handover.operations.append(DiskOperation(effect: effect, generation: log.generation, head: head, body: body))

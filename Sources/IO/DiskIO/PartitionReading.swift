@@ -82,7 +82,7 @@ public enum LogReadAnswer: Sendable {
 private struct LookedUp {
   let file: FileReference
   let read: LogRead?
-  /// True if the lookup knew where to begin, and that was not in the page cache.
+  /// True if the batches were not in the page cache.
   let isCold: Bool
   let isIndexWrong: Bool
 
@@ -90,6 +90,7 @@ private struct LookedUp {
     let segment = LogFile.records(search.segment.id)
     let file = try files.open(segment)
     self.file = file
+    let search = try search.located(on: files) ?? search
     isCold = search.range.map { !SystemCalls.isInMemory(FileRange(file, $0)) } ?? false
     let room = UnsafeMutableRawBufferPointer(start: memory?.base, count: memory?.capacity ?? 0)
     let batches = try search.read(into: room) { (position, buffer) throws(LogFailure) in
@@ -108,10 +109,10 @@ extension PartitionLog {
   /// What a lookup finds is cheaper to read again than to hold memory for, if it is less than this.
   private static let heldBytesMin = 64 << 10
 
-  /// Reads whole batches from `offset` on, if their position is known and they are in memory. Returns at most
+  /// Reads whole batches from `offset` on, if they can be found and read without the disk. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
   ///
-  /// `deleted` includes deleted records that still exist.
+  /// Followers pass `deleted`, which includes deleted records that still exist.
   public func read(
     from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, deleted: Bool = false,
     check: ReadCheck = .none
@@ -120,13 +121,19 @@ extension PartitionLog {
       from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
     {
     case .nothing:
-      tail.want()
+      tail.want(byConsumer: !deleted)
       return .nothing
     case .outOfRange(let range): return .outOfRange(range)
     case .lookUp(let search):
-      return check == .atOnce ? readAtOnce(search, in: search.range, areOld: true) : .lookUp(search)
+      guard check == .atOnce, let located = try? search.located(on: CachedReading(files)) else {
+        return .lookUp(search)
+      }
+      return readAtOnce(located, in: located.range, areOld: true)
     case .found(let batches):
-      if let read = readTail(batches, from: offset, below: limit) { return .read(read) }
+      if let read = readTail(batches, from: offset, below: limit) {
+        tail.want(byConsumer: !deleted)
+        return .read(read)
+      }
       let file = try files.open(.records(batches.start.segment))
       let bytes = batches.start.position..<batches.next.position.position
       if check != .none || !SystemCalls.isInMemory(FileRange(file, bytes)),
@@ -141,7 +148,7 @@ extension PartitionLog {
 
   /// Does the work of a lookup on the loop, if `bytes` are in the page cache and begin with intact batches.
   private func readAtOnce(_ search: BatchLookUp, in bytes: Range<Int>?, areOld: Bool) -> LogReadAnswer {
-    guard let bytes, bytes.count <= DiskThreads.readBytesMax, let file = try? files.open(.records(search.segment.id)),
+    guard let bytes, bytes.count <= DiskThreads.readBytesMax, let file = files.opened(.records(search.segment.id)),
       SystemCalls.isInMemory(FileRange(file, bytes))
     else { return .lookUp(search) }
     let sendable = thread.memory(forSendingOld: areOld)
@@ -190,7 +197,8 @@ extension PartitionLog {
     up search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     let layout = log.layout
-    let isWorthMemory = (Self.heldBytesMin...DiskThreads.readBytesMax).contains(search.range?.count ?? 0)
+    let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
+    let isWorthMemory = (Self.heldBytesMin...DiskThreads.readBytesMax).contains(bytesMax)
     let memory = isWorthMemory ? thread.memory(forSendingOld: true) : nil
     look { (files) throws(LogFailure) in
       try LookedUp(search, in: files, readingInto: memory)

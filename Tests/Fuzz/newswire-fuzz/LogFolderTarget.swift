@@ -116,7 +116,12 @@ private struct OpenLog {
   private func find(_ offset: Offset, _ limit: Offset) -> FoundBatches? {
     switch log.read(from: offset, bytesMax: 300, below: limit) {
     case .found(let found): return found
-    case .lookUp(let search): return (try? search.perform(on: folder))?.batches
+    case .lookUp(let search):
+      let found = (try? search.perform(on: folder))?.batches
+      if let located = try? search.located(on: folder), (try? located.perform(on: folder))?.batches != found {
+        fatalError("\(offset) is located elsewhere than it is found")
+      }
+      return found
     case .nothing: return nil
     case .outOfRange(let range): fatalError("\(offset) is in the log, but not in \(range)")
     }

@@ -150,9 +150,7 @@ final class PartitionReader {
       guard end.map({ position < $0 }) ?? true else { return completion(.answer(news())) }
       let read: LogReadAnswer
       do throws(LogFailure) {
-        read = try partition.log.read(
-          from: position, bytesMax: bytesMax, below: bounds.limit, hint: hint,
-          check: wishes.isChecked || isSuspicious ? .lookUp : wishes.isStructured ? .none : .atOnce)
+        read = try partition.log.read(from: position, bytesMax: bytesMax, below: bounds.limit, hint: hint, check: check)
       } catch { throw partition.refusal(error) }
       switch read {
       case .nothing: wait(completion)
@@ -180,6 +178,13 @@ final class PartitionReader {
 
   /// True if the replica's role has changed since the last read began. The log may have other records by now.
   private var isReadOutdated: Bool { readIn != partition.state.visible?.epoch }
+
+  /// Decoding verifies batches anyway. But a first read, the only one of a `Fetch`, should not wait for the reading
+  /// thread if it needs no disk.
+  private var check: ReadCheck {
+    if wishes.isChecked || isSuspicious { return .lookUp }
+    return wishes.isStructured && hint != nil ? .none : .atOnce
+  }
 
   private func wait(_ completion: (ReadStep) -> Void) {
     guard hasAnswered else { return completion(.answer(news())) }
