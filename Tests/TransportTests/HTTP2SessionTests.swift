@@ -262,6 +262,19 @@ struct HTTP2SessionTests {
     #expect(pair.client.session.openStream(.request("/a.B/C"), handler: RecordingHandler()) == nil)
   }
 
+  @Test("a frame that has not fitted into a large buffer fits into a small one")
+  func smallerBuffer() throws {
+    let pair = SessionPair()
+    let (stream, _) = try pair.open()
+    pair.pump()
+    let message = [UInt8](repeating: 7, count: 200_000)
+    stream.send(message)
+    // With so little room, nothing is sent, but the next frame is made.
+    #expect(pair.client.output(100).isEmpty)
+    pair.server.input(pair.client.output(8 << 10))
+    #expect(pair.server.requests[0].handler.events.contains(.message(message, isCompressed: false)))
+  }
+
   @Test("answers pings")
   func pings() {
     let pair = SessionPair()

@@ -267,6 +267,31 @@ struct TLSConnectionTests {
     }
   }
 
+  @Test("sends less at a time while many sockets are full, so that each holds little")
+  func manyFullSockets() async throws {
+    try await onLoop { loop, tls in
+      let all = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
+      func stalled() throws -> Scene {
+        let scene = try Scene(loop, tls)
+        scene.shakeHands()
+        (scene.link.room, scene.carried.toSend) = (0, all)
+        scene.connection.pump()
+        return scene
+      }
+      var scenes = try (0..<20).map { _ in try stalled() }
+      #expect(scenes.map { all.count - $0.carried.toSend.count > 100_000 } == (0..<20).map { $0 < 16 })
+      for scene in scenes {
+        scene.link.drain()
+        scene.connection.pump()
+        _ = scene.client.exchange(scene.link.takeWritten())
+        #expect(scene.client.read() == all)
+      }
+      scenes.append(try stalled())
+      #expect(scenes[20].carried.toSend.count < 100_000, "as much as before")
+      for scene in scenes { scene.connection.close("done") }
+    }
+  }
+
   @Test("answers a KeyUpdate while a write is under way, behind it")
   func keyUpdate() async throws {
     try await onLoop { loop, tls in

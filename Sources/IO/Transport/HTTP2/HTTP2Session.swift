@@ -380,7 +380,8 @@ extension HTTP2Session {
   func dataFrameBytes(_ sessionWindow: Int32, _ streamWindow: Int32, _ peerMax: UInt32) -> Int {
     let allowed = min(min(Int(sessionWindow), Int(streamWindow)), min(Int(peerMax), limits.dataFrameBytesMax))
     let room = target.count - filled - 9
-    return max(1, room >= 4096 ? min(allowed, room) : allowed)
+    // A frame that does not fit any more is kept for the next buffer, which may be a small one.
+    return max(1, min(allowed, max(room, 4096)))
   }
 
   /// Server: a request has started.

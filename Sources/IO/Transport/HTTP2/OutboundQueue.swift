@@ -69,7 +69,7 @@ struct OutboundQueue {
 
   /// Moves the next `wanted` bytes to `target`. There must be that many. Returns false if a file could not be read.
   ///
-  /// If `target` lies in `staging`, that borrows large payloads instead.
+  /// If `target` lies in `staging`, that borrows large pieces instead.
   mutating func move(_ wanted: Int, to target: UnsafeMutableRawPointer, in staging: StagingBuffer?) -> Bool {
     var target = target
     var left = wanted
@@ -118,7 +118,11 @@ struct OutboundQueue {
     let inHead = start - item.prefixCount
     if inHead < item.head.count {
       let count = min(item.head.count - inHead, limit)
-      item.head.withUnsafeBytes { target.copyMemory(from: $0.baseAddress! + inHead, byteCount: count) }
+      if let staging, count >= StagingBuffer.recordBytes {
+        staging.put(item.head[inHead..<inHead + count], at: target)
+      } else {
+        item.head.withUnsafeBytes { target.copyMemory(from: $0.baseAddress! + inHead, byteCount: count) }
+      }
       return count
     }
     let inPayload = inHead - item.head.count

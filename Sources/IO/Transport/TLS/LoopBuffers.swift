@@ -6,7 +6,9 @@ import Runtime
 final class LoopBuffers {
   /// The size of the buffer for ciphertext: a whole staging buffer, plus room for handshake messages.
   static let wireBytes = StagingBuffer.byteCount + (64 << 10)
-  private static let spareMax = 16
+  /// The maximum size of what is copied out of the buffer when a socket is full.
+  static let copiedBytesMax = 128 << 10
+  private static let lentMax = 16
   /// How long memory is kept for the next burst.
   private static let trimPeriod = Duration.seconds(2)
 
@@ -20,6 +22,8 @@ final class LoopBuffers {
   private(set) var wire = UnsafeMutableRawPointer.allocate(byteCount: wireBytes, alignment: 4096)
   var wireCount = 0
   private var spares: [UnsafeMutableRawPointer] = []
+  /// The number of buffers that wait for full sockets.
+  private var lentCount = 0
   private var marked: [TLSConnection] = []
   private var postponed: [TLSConnection] = []
   /// The connections that may have memory to give back.
@@ -56,8 +60,12 @@ final class LoopBuffers {
     return true
   }
 
+  /// How much a connection may send at once. While many peers are slow, so little that none needs a buffer of its own.
+  var fillBytes: Int { lentCount < Self.lentMax ? StagingBuffer.byteCount : Self.copiedBytesMax / 2 }
+
   /// Gives away the buffer with its contents and replaces it.
   func handOver() -> UnsafeMutableRawPointer {
+    lentCount += 1
     let given = wire
     wire = spares.popLast() ?? .allocate(byteCount: Self.wireBytes, alignment: 4096)
     wireCount = 0
@@ -66,7 +74,8 @@ final class LoopBuffers {
 
   /// Returns a buffer that was given away by `handOver`.
   func giveBack(_ buffer: UnsafeMutableRawPointer) {
-    if spares.count < Self.spareMax { spares.append(buffer) } else { buffer.deallocate() }
+    lentCount -= 1
+    spares.append(buffer)
   }
 
   /// Flushes `connection` at the end of this tick.

@@ -7,7 +7,7 @@ import Bytes
 final class StagingBuffer {
   static let byteCount = 512 << 10
   /// The plaintext of a full TLS record.
-  private static let recordBytes = 16 << 10
+  static let recordBytes = 16 << 10
 
   let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: byteCount, alignment: 4096)
   /// What belongs in the empty places, in order.

@@ -44,13 +44,14 @@ final class TLSConnection: TCPSocketDelegate {
     case closed
   }
 
+  /// When the connection was last used, in terms of calls of `trim`.
+  private enum Use { case sinceTrim, beforeTrim, trimmed }
+
   /// How long the peer has to read the last bytes.
   private static let lingerTime = Duration.seconds(1)
   /// The maximum number of bytes waiting for a write in progress. These are only alerts and answers to KeyUpdate, never
   /// data.
   private static let lateBytesMax = 64 << 10
-  /// The maximum size of what is copied out of the loop's buffer when the socket is full.
-  private static let keptBytesMax = 128 << 10
 
   /// The maximum number of full buffers to send before other connections of the loop get their turn.
   private static let buffersAtOnce = 4
@@ -64,8 +65,7 @@ final class TLSConnection: TCPSocketDelegate {
   private var reason: String?
   private var isMarked = false
   private var isWriting = false
-  /// Whether it has been used since its memory was last trimmed; nil if there is nothing left to trim.
-  private var wasUsed: Bool?
+  private var use = Use.trimmed
   private var late: [UInt8] = []
   private var lingerTimer: LoopTimer?
 
@@ -102,15 +102,15 @@ final class TLSConnection: TCPSocketDelegate {
     guard !isMarked else { return }
     isMarked = true
     buffers.mark(self)
-    if wasUsed == nil, phase != .closed { buffers.trimLater(self) }
-    wasUsed = true
+    if use == .trimmed, phase != .closed { buffers.trimLater(self) }
+    use = .sinceTrim
   }
 
   /// Frees memory that has not been needed since the last call.
   func trim() {
     delegate?.trim()
-    guard wasUsed == false else { return wasUsed = false }
-    wasUsed = nil
+    guard use == .beforeTrim else { return use = .beforeTrim }
+    use = .trimmed
     buffers.forget(self)
     if phase == .open { tls?.freeBuffers() }
   }
@@ -244,7 +244,7 @@ final class TLSConnection: TCPSocketDelegate {
 
   /// Returns nil if there is nothing to send, and false if the socket is full or broken.
   private func fillInTheClear(_ delegate: any TLSConnectionDelegate) -> Bool? {
-    let target = UnsafeMutableRawBufferPointer(start: buffers.wire, count: LoopBuffers.wireBytes)
+    let target = UnsafeMutableRawBufferPointer(start: buffers.wire, count: buffers.fillBytes)
     let count = delegate.fillPlaintext(target)
     guard count > 0 else { return nil }
     buffers.wireCount = count
@@ -252,7 +252,7 @@ final class TLSConnection: TCPSocketDelegate {
   }
 
   private func fillAndEncrypt(_ delegate: any TLSConnectionDelegate) -> Bool? {
-    let count = delegate.fillPlaintext(buffers.staging.memory)
+    let count = delegate.fillPlaintext(.init(rebasing: buffers.staging.memory[..<buffers.fillBytes]))
     guard count > 0, let tls else { return nil }
     guard buffers.staging.drain(count, { encrypt($0, by: tls) }) else {
       fail(tls)
@@ -295,7 +295,7 @@ final class TLSConnection: TCPSocketDelegate {
   /// read holds no whole buffer.
   private func writeLater(_ rest: Range<Int>) {
     MemoryBudget.queued.add(rest.count)
-    let isKept = rest.count <= Self.keptBytesMax
+    let isKept = rest.count <= LoopBuffers.copiedBytesMax
     let buffer: UnsafeMutableRawPointer
     if isKept {
       buffer = .allocate(byteCount: rest.count, alignment: 16)
