@@ -11,7 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from Harness.cluster import ROOT, free_port_base, programs, until
+from Harness.cluster import ROOT, Cluster, free_port_base, programs, until
+from Harness.stubs import metadata, types
 
 
 class Dev:
@@ -174,3 +175,11 @@ def test_a_folder_keeps_its_brokers(tmp_path):
             dev.interrupt()
         finally:
             dev.kill()
+
+
+def test_a_new_cluster_has_nothing_to_move(tmp_path):
+    """The topic of the groups' offsets is on all brokers from its beginning."""
+    with Cluster(tmp_path, "--brokers", "3") as cluster:
+        request = metadata.DescribeTopicsRequest(topics=[types.TopicReference(topic="__consumer_offsets")])
+        partitions = until("the topic", lambda: cluster.metadata().DescribeTopics(request, timeout=10).topics[0].partitions)
+        assert {(len(partition.replicas), partition.partition_epoch) for partition in partitions} == {(3, 0)}

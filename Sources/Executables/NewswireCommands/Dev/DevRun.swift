@@ -14,6 +14,7 @@ struct DevRun: Sendable {
 
   /// How long to wait before telling the user which nodes are not ready.
   private static let patience = Duration.seconds(10)
+  private static let brokersLeadMax = Duration.seconds(3)
 
   private let plan: ClusterPlan
   private let folder: ClusterFolder
@@ -52,7 +53,6 @@ struct DevRun: Sendable {
   func untilStopped() async -> Int32 {
     let began = monotonicNow()
     StandardStreams.say("Starting \(plan.nodes.map(\.name).joined(separator: ", ")) in \(folder.path)")
-    await supervisor.start()
     let watching = Task { await watch() }
     defer {
       watching.cancel()
@@ -91,12 +91,16 @@ struct DevRun: Sendable {
     return 1
   }
 
-  /// Waits until every node is ready, and periodically reports those that are not.
+  /// Starts the nodes and waits until every one is ready. Periodically reports those that are not.
   private func watch() async {
     await withTaskGroup(of: PlannedNode?.self) { group in
       var waitingFor = Set(plan.nodes)
       for node in plan.nodes {
-        group.addTask { (try? await readiness.wait(for: node)).map { node } }
+        group.addTask {
+          if node.role == .groupCoordinator { await letBrokersBegin() }
+          await supervisor.start(node)
+          return (try? await readiness.wait(for: node)).map { node }
+        }
       }
       group.addTask { await nap() }
       while !waitingFor.isEmpty, let done = await group.next(), !Task.isCancelled {
@@ -109,6 +113,19 @@ struct DevRun: Sendable {
       }
       group.cancelAll()
       if waitingFor.isEmpty { wish.yield(.supervisor(.ready)) }
+    }
+  }
+
+  /// The topic of the groups' offsets is created for the first group coordinator, on the brokers that serve by then.
+  /// Spreading it over later ones would take a new cluster 20 s.
+  private func letBrokersBegin() async {
+    let brokers = plan.nodes.filter { $0.role == .broker }
+    guard brokers.count > 1 else { return }
+    await withTaskGroup { group in
+      group.addTask { for broker in brokers { try? await readiness.wait(for: broker) } }
+      group.addTask { try? await Task.sleep(for: Self.brokersLeadMax) }
+      await group.next()
+      group.cancelAll()
     }
   }
 

@@ -52,12 +52,8 @@ actor Supervisor {
   /// The process ID of a node, if it is running.
   func processID(of node: PlannedNode) -> Int32? { children[node.name]?.id }
 
-  /// Starts all nodes; `events` reports what happens to them.
-  func start() {
-    for node in plan.nodes {
-      keepers[node.name] = Task { await keep(node) }
-    }
-  }
+  /// Starts a node; `events` reports what happens to it.
+  func start(_ node: PlannedNode) { keepers[node.name] = Task { await keep(node) } }
 
   func hasBecomeReady() { wasReady = true }
 
