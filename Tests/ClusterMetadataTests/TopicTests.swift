@@ -218,6 +218,18 @@ struct TopicTests {
     #expect(kept.first == "1")
   }
 
+  @Test("fewer requests are remembered if they name many topics")
+  func boundedTopics() throws {
+    var image = MetadataImage()
+    let topics = Array(repeating: RememberedRequest.TopicOutcome(name: "a", id: TopicID(high: 1, low: 1)), count: 1000)
+    for number in Int64(0)..<100 {
+      image.apply(.requestRemembered(RememberedRequest(id: "\(number)", topics: topics)), at: MetadataOffset(number))
+    }
+    let kept = image.records().compactMap { if case .requestRemembered(let request) = $0 { request.id } else { nil } }
+    #expect(kept == (68..<100).map { "\($0)" })
+    #expect(MetadataImage(snapshot: image.records(), endOffset: image.endOffset) == image)
+  }
+
   @Test("a request that names a topic twice creates neither; one with too many topics or a long id is refused")
   func requestBounds() throws {
     var cluster = try Cluster(brokers: 1)

@@ -82,11 +82,11 @@ extension MetadataImage {
   }
 
   private mutating func remember(_ request: RememberedRequest) {
-    if rememberedByID.updateValue(request, forKey: request.id) == nil {
-      rememberedOrder.append(request.id)
-    }
-    if rememberedOrder.count > Self.rememberedRequestsMax {
-      rememberedByID[rememberedOrder.removeFirst()] = nil
+    let replaced = rememberedByID.updateValue(request, forKey: request.id)
+    if replaced == nil { rememberedOrder.append(request.id) }
+    rememberedTopicsCount += request.topics.count - (replaced?.topics.count ?? 0)
+    while rememberedOrder.count > Self.rememberedRequestsMax || rememberedTopicsCount > Self.rememberedTopicsMax {
+      rememberedTopicsCount -= rememberedByID.removeValue(forKey: rememberedOrder.removeFirst())?.topics.count ?? 0
     }
   }
 }

@@ -33,9 +33,13 @@ public struct MetadataImage: Hashable, Sendable {
   var rememberedByID: [String: RememberedRequest] = [:]
   /// The IDs of remembered requests, oldest first.
   var rememberedOrder: [String] = []
+  /// The number of topics that they name.
+  var rememberedTopicsCount = 0
 
   /// The maximum number of remembered requests; the oldest are dropped first.
   public static let rememberedRequestsMax = 4096
+  /// The maximum number of topics in all of them.
+  public static let rememberedTopicsMax = 32 << 10
 
   /// Creates an empty image.
   public init() {}
