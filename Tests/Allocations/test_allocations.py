@@ -73,10 +73,10 @@ def test_a_steady_load_takes_no_memory(scratch):
     assert total > FEW, "the counter does not work"
 
 
-def test_replication_takes_little_memory(scratch):
-    """The broker leads some partitions and follows the others. Messages that cross to another loop still allocate, and so
-    do the moves with which a new cluster spreads its internal topic."""
-    with Counted(scratch, brokers=3, NEWSWIRE_LOOPS="1", NEWSWIRE_BALANCE_ENABLED="false") as cluster:
+@pytest.mark.parametrize("loops", ["1", "3"])
+def test_replication_takes_little_memory(scratch, loops):
+    """The broker leads some partitions and follows the others. With several loops, messages cross between them."""
+    with Counted(scratch, brokers=3, NEWSWIRE_LOOPS=loops) as cluster:
         cluster.create_topic("counted", 6, 3)
         each = cluster.each("produce", "--rate", 1000, "--linger", "0ms", records=1500)
     print(round(each, 3))

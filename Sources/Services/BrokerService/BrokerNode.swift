@@ -6,6 +6,7 @@ internal import Messages
 internal import Model
 public import Node
 internal import Observability
+internal import RecordBatch
 internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
@@ -188,6 +189,9 @@ public final class BrokerNode: NodeService {
 
   private func startClocks() {
     directory.execute { $0.start() }
+    directory.loop.execute { [loop = directory.loop] in
+      _ = loop.schedule(every: BrokerLane.restInterval, CompressionCodec.rest)
+    }
     let interval = environment.configuration.value(Keys.retention)
     let expireAfter = environment.configuration.value(Keys.producers)
     let (compactor, compaction) = (compactor, environment.configuration.value(Keys.compactionInterval))

@@ -1,11 +1,9 @@
 internal import Bytes
 internal import ClusterMetadata
-internal import Compression
 internal import DiskIO
 internal import Model
 internal import Observability
 internal import Partition
-internal import RecordBatch
 internal import ReplicaRoster
 internal import Runtime
 internal import SegmentedLog
@@ -54,6 +52,7 @@ final class BrokerLane {
   var replayPace = ReplayPace()
   let readAhead = ReadAhead()
   let produceSpares = ProduceSpares()
+  var replicationSpares = ReplicationSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)
   let recordDeletions = RecordDeletions()
   private var awaited = Slots<any AwaitedProduce>()
@@ -72,6 +71,8 @@ final class BrokerLane {
   /// The length of one turn of visits.
   static let visitInterval = Duration.milliseconds(500)
   private static let turnsToRest = 10
+  /// How often memory is freed that a burst has left behind.
+  static let restInterval = visitInterval * turnsToRest
   private static let checkpointPause = Duration.milliseconds(25)
   private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, countMax: 512)
   /// The state of the disks.
@@ -134,8 +135,8 @@ final class BrokerLane {
   private func rest() {
     disk.rest()
     produceSpares.removeAll()
+    replicationSpares = ReplicationSpares()
     readAhead.rest(at: loop.now)
-    CompressionCodec.rest()
   }
 
   /// Notes how many bytes of a replica would have to be read after a crash; `before` is the number noted last.

@@ -134,7 +134,7 @@ final class FollowerFeeder {
     } while effects.contains(where: \.isRead)
     effects.removeAll(keepingCapacity: true)
     guard !outgoing.isEmpty else { return }
-    outlet.send(outgoing, from: lane.loop)
+    outlet.send(outgoing, from: lane)
     outgoing.empty()
   }
 

@@ -14,11 +14,12 @@ final class FollowerOutlet: Sendable {
     self.stream = stream
   }
 
-  /// Sends messages in order. Call it on `loop`, the loop of the sending lane.
-  func send(_ messages: [NewswireInternalV1.ReplicateResponse], from loop: EventLoop) {
-    guard stream.loop !== loop else { return stream.value.send(messages) }
-    let stream = stream
-    loop.handOver(to: stream.loop) { stream.value.send(messages) }
+  /// Sends messages in order. Call it on `lane`.
+  func send(_ messages: [NewswireInternalV1.ReplicateResponse], from lane: BrokerLane) {
+    guard stream.loop !== lane.loop else { return stream.value.send(messages) }
+    let carrier = lane.replicationSpares.forMessages()
+    carrier.messages.append(contentsOf: messages)
+    carrier.carry(to: stream, from: lane.loop)
   }
 
   /// Ends the stream with this refusal.

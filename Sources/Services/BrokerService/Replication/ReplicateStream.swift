@@ -64,16 +64,14 @@ final class ReplicateStream: StreamHandler {
   private func pass(_ positions: [NewswireInternalV1.ReplicaPosition], _ outlet: FollowerOutlet) throws(Refusal) {
     defer { words.empty() }
     for position in positions { words.append(try FollowerWord(position, of: outlet.member)) }
-    guard let first = words.first else { return }
-    let owner = lanes.owner(of: first.place)
-    // Usually all partitions of a follower's lane belong to the same lane here.
-    guard words.contains(where: { lanes.owner(of: $0.place).loop !== owner.loop }) else {
-      if let lane = owner.here { return lane.replication.followerSaid(words, outlet) }
-      return owner.execute { [words] in $0.replication.followerSaid(words, outlet) }
-    }
-    for lane in lanes.all {
-      let own = words.filter { lanes.owner(of: $0.place).loop === lane.loop }
-      if !own.isEmpty { lane.execute { $0.replication.followerSaid(own, outlet) } }
+    let lane = lanes.here(call.loop)
+    for owner in lanes.all {
+      var carrier: WordsElsewhere?
+      for word in words where lanes.owner(of: word.place).loop === owner.loop {
+        if carrier == nil { carrier = lane.replicationSpares.forWords() }
+        carrier?.words.append(word)
+      }
+      carrier?.carry(to: owner, for: outlet, from: call.loop)
     }
   }
 

@@ -1,0 +1,54 @@
+internal import Bytes
+internal import Messages
+internal import Runtime
+internal import Synchronization
+
+/// Carries a follower's words to the lane of their partitions. Belongs to the loop that it was last handed to.
+final class WordsElsewhere: @unchecked Sendable {
+  var words: [FollowerWord] = []
+  private var goal: (lane: LoopBound<BrokerLane>, outlet: FollowerOutlet)?
+
+  func carry(to lane: LoopBound<BrokerLane>, for outlet: FollowerOutlet, from home: EventLoop) {
+    goal = (lane, outlet)
+    if lane.loop === home { arrive() } else { home.handOver(to: lane.loop) { self.arrive() } }
+  }
+
+  private func arrive() {
+    if let (lane, outlet) = goal.take() { lane.value.replication.followerSaid(words, outlet) }
+    words.empty()
+  }
+}
+
+/// Carries a lane's messages to the loop of a follower's stream. Belongs to the loop that it was last handed to.
+final class MessagesElsewhere: @unchecked Sendable {
+  var messages: [NewswireInternalV1.ReplicateResponse] = []
+  private var stream: LoopBound<ReplicateStream>?
+
+  func carry(to stream: LoopBound<ReplicateStream>, from home: EventLoop) {
+    self.stream = stream
+    home.handOver(to: stream.loop) { self.arrive() }
+  }
+
+  private func arrive() {
+    stream.take()?.value.send(messages)
+    messages.empty()
+  }
+}
+
+/// The carriers of a lane, reused so that steady replication allocates nothing.
+///
+/// They do not come back: only their reference count tells that the other loop is done with them. Hence the fences.
+struct ReplicationSpares {
+  private var words = Spares<WordsElsewhere>(countMax: 64)
+  private var messages = Spares<MessagesElsewhere>(countMax: 64)
+
+  mutating func forWords() -> WordsElsewhere {
+    defer { atomicMemoryFence(ordering: .acquiring) }
+    return words.take(or: WordsElsewhere())
+  }
+
+  mutating func forMessages() -> MessagesElsewhere {
+    defer { atomicMemoryFence(ordering: .acquiring) }
+    return messages.take(or: MessagesElsewhere())
+  }
+}
