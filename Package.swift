@@ -153,8 +153,8 @@ let tests: [Target] = [
   test(
     "ServiceTests",
     [
-      "Model", "Bytes", "RecordBatch", "Partition", "ClusterMetadata", "Group", "Messages", "Runtime", "Transport",
-      "Certificates", "Configuration", "Observability", "Node", "CoordinatorService", "BrokerService",
+      "Model", "Bytes", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "Group", "Messages", "Runtime",
+      "Transport", "Certificates", "Configuration", "Observability", "Node", "CoordinatorService", "BrokerService",
       "GroupCoordinatorService", "NewswireClient", "TestSupport",
     ]),
   test("HouseTests", []),

@@ -29,7 +29,6 @@ def cluster(tmp_path_factory):
 @contextlib.contextmanager
 def others_are_served(cluster):
     """Asks the broker again and again over another connection. No answer may take as long as a third of its lease."""
-    address = f"localhost:{cluster.port('broker')}"
     request = broker.FetchRequest(partitions=[broker.FetchPartition(topic="calm")])
     is_over, waits = threading.Event(), []
 
@@ -40,7 +39,7 @@ def others_are_served(cluster):
                 fetch(request, timeout=10)
             waits.append(time.monotonic() - began)
 
-    with grpc.secure_channel(address, cluster.credentials(), [("grpc.use_local_subchannel_pool", 1)]) as channel:
+    with cluster.connect() as channel:
         fetch = channel.unary_unary("/newswire.v1.Broker/Fetch", broker.FetchRequest.SerializeToString)
         fetch(request, timeout=10)
         asking = threading.Thread(target=ask, args=(fetch,))

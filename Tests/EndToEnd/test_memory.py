@@ -5,21 +5,13 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import grpc
 import pytest
 
 from Harness import kafka
-from Harness.cluster import Cluster, programs, until
+from Harness.cluster import Cluster, programs, resident_bytes, until
 from Harness.stubs import broker, types
-from test_slow_readers import resident_bytes
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
-
-
-def connect(cluster):
-    """A channel with a connection of its own."""
-    alone = [("grpc.use_local_subchannel_pool", 1)]
-    return grpc.secure_channel(f"localhost:{cluster.port('broker')}", cluster.credentials(), alone)
 
 
 def request(topic, count, size):
@@ -51,7 +43,7 @@ def test_what_a_load_has_taken_is_given_back(tmp_path):
         cluster.create_topic("read")
         for _ in range(10):
             assert is_written(cluster.broker().Produce(request("read", 5000, 100), timeout=60))
-        channels = [connect(cluster) for _ in range(100)]
+        channels = [cluster.connect() for _ in range(100)]
         clients = [type(cluster.broker())(channel) for channel in channels]
         sizes, is_over = [], threading.Event()
 
@@ -91,7 +83,7 @@ def test_writers_that_are_faster_than_the_disk_are_slowed_down_and_not_refused(t
 
         def write(number):
             requests = [broker.ProduceRequest(topic="written", partition=number % 6, batches=batch)] * 100
-            with connect(cluster) as channel:
+            with cluster.connect() as channel:
                 return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(iter(requests), timeout=120)))
 
         with ThreadPoolExecutor(8) as threads:

@@ -1,28 +1,21 @@
 """Callers that stop reading must neither take the broker's memory nor lose their place."""
 
-import re
 import time
-from pathlib import Path
 
-import grpc
 import pytest
 
 from Harness import kafka
+from Harness.cluster import resident_bytes
 from Harness.stubs import broker, types
 from test_bombs import bomb
 
 MIB = 1 << 20
 
 
-def resident_bytes(pid):
-    return int(re.search(r"RssAnon:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text())[1]) << 10
-
-
 @pytest.fixture
 def consume(cluster):
     """`Consume` over a connection whose windows do not grow. Otherwise the library reads gigabytes that nobody asks for."""
-    options = [("grpc.use_local_subchannel_pool", 1), ("grpc.http2.bdp_probe", 0)]
-    with grpc.secure_channel(f"localhost:{cluster.port('broker')}", cluster.credentials(), options) as channel:
+    with cluster.connect(("grpc.http2.bdp_probe", 0)) as channel:
         yield channel.unary_stream(
             "/newswire.v1.Broker/Consume", broker.ConsumeRequest.SerializeToString, broker.ConsumeResponse.FromString)
 

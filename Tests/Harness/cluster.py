@@ -3,6 +3,7 @@
 import contextlib
 import fcntl
 import os
+import re
 import shlex
 import signal
 import socket
@@ -16,6 +17,11 @@ import grpc
 from Harness import stubs
 
 ROOT = Path(__file__).resolve().parents[2]
+
+
+def resident_bytes(pid):
+    """The memory of a process, apart from the page cache."""
+    return int(re.search(r"RssAnon:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text())[1]) << 10
 
 
 def programs():
@@ -212,6 +218,11 @@ class Cluster:
             target = f"localhost:{self.port(role, number)}"
             self.channels[role, number] = grpc.secure_channel(target, self.credentials(), options)
         return self.channels[role, number]
+
+    def connect(self, *options):
+        """A channel to the first broker that shares its connection with no other. The caller closes it."""
+        alone = [("grpc.use_local_subchannel_pool", 1), *options]
+        return grpc.secure_channel(f"localhost:{self.port('broker')}", self.credentials(), alone)
 
     def metadata(self, role="coordinator"):
         return stubs.metadata_grpc.MetadataStub(self.channel(role))

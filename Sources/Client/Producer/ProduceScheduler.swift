@@ -99,7 +99,7 @@ struct ProduceScheduler {
   mutating func hasNothingMore(_ slot: Slot) {
     guard slot < windows.count else { return }
     windows[slot].hasMore = false
-    if !windows[slot].hasWork(countMax: windowMax) { adopt(slot) }
+    if !windows[slot].hasWork(countMax: windowMax) { orphans.remove(slot) }
   }
 
   /// The next request to send; nil if none may be sent at the moment.
@@ -151,14 +151,14 @@ struct ProduceScheduler {
 
   private mutating func queue(_ slot: Slot, _ leader: Int32?) {
     guard !windows[slot].isQueued, windows[slot].hasWork(countMax: windowMax) else {
-      if !windows[slot].hasWork(countMax: windowMax) { adopt(slot) }
+      if !windows[slot].hasWork(countMax: windowMax) { orphans.remove(slot) }
       return
     }
     guard let leader else {
       orphans.insert(slot)
       return
     }
-    adopt(slot)
+    orphans.remove(slot)
     windows[slot].isQueued = true
     windows[slot].leader = leader
     let lane = lane(of: leader)
@@ -171,9 +171,6 @@ struct ProduceScheduler {
     lanes.append(Lane(broker: broker))
     return lanes.count - 1
   }
-
-  /// Takes the partition off the list of those without a leader, which is nearly always empty.
-  private mutating func adopt(_ slot: Slot) { if hasLeaderless { orphans.remove(slot) } }
 
   /// Frees the request's share of its broker's limits.
   private mutating func release(_ sent: (broker: Int32, bytes: Int)?) {

@@ -45,6 +45,7 @@ extension Partition {
   }
 
   mutating func giveUpLateDeletions(at now: Instant, into effects: inout [PartitionEffect]) {
+    guard case .leader(let leadership) = role, leadership.hasDeletions else { return }
     let refusal = Refusal(
       .deadlineExceeded,
       "the records of \(name) are deleted here, but not all in-sync replicas have confirmed that; try again")

@@ -93,9 +93,8 @@ extension Partition {
     // Followers are not to blame for what this replica's disk has not taken yet.
     leadership.shrinkInSyncSet(
       lagMax: Self.replicaLagMax, logEnd: log.writtenEndOffset, at: moment.instant, into: &effects)
-    let hasDeletions = leadership.hasDeletions
     role = .leader(leadership)
-    if hasDeletions { giveUpLateDeletions(at: moment.instant, into: &effects) }
+    giveUpLateDeletions(at: moment.instant, into: &effects)
   }
 
   /// Applies the coordinator's answer to a proposal made in `leaderEpoch`.
