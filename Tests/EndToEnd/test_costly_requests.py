@@ -2,6 +2,11 @@
 
 import contextlib
 import gzip
+import os
+import select
+import signal
+import socket
+import ssl
 import threading
 import time
 
@@ -196,3 +201,28 @@ def test_compressed_requests_that_never_end_count_towards_the_budget(tmp_path):
         # Only a refusal answers a request that has not ended.
         peer.frames_until(lambda received: received[0] == 1 and received[2] == 399)
         assert peak_bytes(own.pid("broker-1")) < 500 * MIB
+
+
+def test_a_storm_of_connections_is_taken_a_few_at_a_time(cluster):
+    """Counted in answers, not in seconds: what a handshake costs depends on the machine."""
+    sent = ssl.MemoryBIO()
+    with pytest.raises(ssl.SSLWantReadError):
+        ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), sent, server_hostname="localhost").do_handshake()
+    hello, request = sent.read(), broker.FetchRequest(partitions=[broker.FetchPartition(topic="calm")])
+    cluster.broker().Fetch(request, timeout=10)
+    with contextlib.ExitStack() as stack:
+        os.kill(cluster.pid("broker-1"), signal.SIGSTOP)
+        try:
+            peers = [stack.enter_context(socket.create_connection(("127.0.0.1", cluster.port("broker")))) for _ in range(400)]
+            for peer in peers:
+                peer.send(hello)
+        finally:
+            os.kill(cluster.pid("broker-1"), signal.SIGCONT)
+        waiting, answers = select.poll(), 0
+        for peer in peers:
+            waiting.register(peer, select.POLLIN)
+        while len(waiting.poll(0)) < len(peers):
+            cluster.broker().Fetch(request, timeout=30)
+            answers += 1
+    # With 64 connections at a time, there were 7 at most.
+    assert answers > 12

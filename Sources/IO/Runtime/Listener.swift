@@ -48,8 +48,9 @@ public final class Listener {
   /// forever.
   private var reserve: Int32
 
-  /// The maximum number of connections to accept before the loop handles other work.
-  private static let burst = 64
+  /// The maximum number of connections to accept before the loop handles other work. Each brings a handshake, which
+  /// takes milliseconds.
+  private static let burst = 4
   /// How long to stop accepting when connections cannot even be refused.
   private static let rest = Duration.milliseconds(50)
 
