@@ -123,6 +123,16 @@ struct ColdReadTests {
     // The first one opens the files.
     _ = try await needsThread(50)
     for offset: Int64 in [0, 1, 37, 99] { #expect(try await !needsThread(offset)) }
+    let putOff = try await log.get { log in
+      try (0..<1000).count { _ in
+        if case .lookUp = try log.read(from: Offset(60), bytesMax: 1, below: Offset(100), check: .atOnce) {
+          true
+        } else {
+          false
+        }
+      }
+    }
+    #expect((700..<1000).contains(putOff), "one tick has time for only some searches")
     // A small file may be read back before the loop looks again.
     if bytes > 100, try forget(bench.file(Self.segment)) { #expect(try await needsThread(70)) }
     try await log.close()

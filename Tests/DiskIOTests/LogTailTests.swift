@@ -121,6 +121,19 @@ struct LogTailTests {
     try await log.close()
   }
 
+  @Test("small batches do not pile up behind a large one that is not acknowledged")
+  func behindLarge() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    #expect(try await read(log, .zero) == nil)
+    _ = try await log.append([batch(1, bytes: 20_000)] + Array(repeating: batch(1, bytes: 16_000), count: 100))
+    for (offset, isKept) in [(Int64(0), true), (50, false), (100, true)] {
+      #expect(try await read(log, Offset(offset), bytesMax: 1)?.isInMemory == isKept)
+    }
+    try await log.close()
+  }
+
   @Test("many logs keep a bounded amount, which is enough for all whose batches are small", arguments: [100, 16_000])
   func bound(bytes: Int) async throws {
     let bench = try Workbench()

@@ -3,7 +3,7 @@ internal import RecordBatch
 
 /// Read access to a log's folder, for recovery and searches.
 ///
-/// They run synchronously outside the event loop, on a real or simulated disk.
+/// They run synchronously, on a real or simulated disk.
 public protocol LogStorage {
   /// The names of all files in the folder, in any order.
   func fileNames() throws(LogFailure) -> [String]

@@ -22,6 +22,9 @@ public final class DiskThreads: Sendable {
 
   /// The size of the memory for reading batches: more than a reader usually gets.
   static let readBytesMax = 4 << 20
+  /// How many small reads the searches of one tick may take on the loop. One takes 10 to 30, and a call can ask for
+  /// thousands.
+  private static let searchStepsMax = 256
 
   /// State of the current tick. Belongs to the loop.
   private final class Gathering {
@@ -33,6 +36,7 @@ public final class DiskThreads: Sendable {
     /// cost those of new ones.
     var sendable = (new: Spares<ByteStorage>(countMax: 4), old: Spares<ByteStorage>(countMax: 6))
     var scratch: ByteStorage?
+    var searchSteps = 0
     /// The rules of the log configured last. The next log is likely to share them.
     var rules = LogRules(LogConfiguration())
   }
@@ -80,9 +84,16 @@ public final class DiskThreads: Sendable {
 
   private func handOver() {
     let gathering = gathering.value
+    gathering.searchSteps = 0
     guard !gathering.folders.isEmpty else { return }
     for folder in gathering.folders { folder.handOver() }
     gathering.folders.removeAll(keepingCapacity: true)
+  }
+
+  /// Counts a read of a search on the loop. Returns false if this tick has had enough of them.
+  func takeSearchStep() -> Bool {
+    gathering.value.searchSteps += 1
+    return gathering.value.searchSteps <= Self.searchStepsMax
   }
 
   /// Memory from which old or new batches are sent; nil if all is in use. That keeps slow readers from holding much of

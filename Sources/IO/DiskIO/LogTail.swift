@@ -98,14 +98,16 @@ struct LogTail {
     return true
   }
 
-  /// Of small batches, one chunk stays. Large ones stay until consumers may read them, and then `bytesMax` of them.
+  /// Of small batches, only the last chunk stays. Large ones stay until consumers may read them, and then `bytesMax` of
+  /// them.
   private mutating func removeOld(keeping bytesMax: Int, _ highWatermark: Offset) {
     var held = chunks.reduce(0) { $0 + $1.storage.capacity }
-    while let first = chunks.first,
-      first.isForLarge ? first.nextOffset <= highWatermark && held > bytesMax : chunks.count > 1
-    {
-      held -= first.storage.capacity
-      chunks.removeFirst()
+    var left = chunks.count
+    chunks.removeAll { chunk in
+      left -= 1
+      let isOld = chunk.isForLarge ? chunk.nextOffset <= highWatermark && held > bytesMax : left > 0
+      if isOld { held -= chunk.storage.capacity }
+      return isOld
     }
   }
 

@@ -125,7 +125,7 @@ extension PartitionLog {
       return .nothing
     case .outOfRange(let range): return .outOfRange(range)
     case .lookUp(let search):
-      guard check == .atOnce, let located = try? search.located(on: CachedReading(files)) else {
+      guard check == .atOnce, let located = try? search.located(on: CachedReading(files: files, thread: thread)) else {
         return .lookUp(search)
       }
       return readAtOnce(located, in: located.range, areOld: true)
@@ -153,9 +153,8 @@ extension PartitionLog {
     else { return .lookUp(search) }
     let sendable = thread.memory(forSendingOld: areOld)
     let memory = UnsafeMutableRawBufferPointer(start: (sendable ?? thread.scratch).base, count: bytes.count)
-    guard let batches = try? search.read(into: memory, from: { SystemCalls.readCached(file, at: $0, into: $1) }) else {
-      return .lookUp(search)
-    }
+    let batches = try? search.read(into: memory) { SystemCalls.readCached(file, at: $0, into: $1, knownInMemory: true) }
+    guard let batches else { return .lookUp(search) }
     return .read(noted(LogRead(batches, in: sendable, or: file), from: file, isCold: false))
   }
 

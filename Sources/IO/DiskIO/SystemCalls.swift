@@ -156,9 +156,14 @@ enum SystemCalls {
     range.file.withDescriptor { newswire_is_cached($0, Int64(range.offset), range.count) != 0 }
   }
 
-  /// Reads as much as is in the page cache, and returns the number of bytes. A failure counts as none.
-  static func readCached(_ file: FileReference, at position: Int, into buffer: UnsafeMutableRawBufferPointer) -> Int {
-    file.withDescriptor { newswire_read_cached($0, Int64(position), buffer.baseAddress, buffer.count) }
+  /// Reads as much as is in the page cache, and returns the number of bytes. A failure counts as none. Some file systems
+  /// can do that only for bytes that are `knownInMemory`.
+  static func readCached(
+    _ file: FileReference, at position: Int, into buffer: UnsafeMutableRawBufferPointer, knownInMemory: Bool
+  ) -> Int {
+    file.withDescriptor {
+      newswire_read_cached($0, Int64(position), buffer.baseAddress, buffer.count, knownInMemory ? 1 : 0)
+    }
   }
 
   /// Evicts these bytes from the page cache.

@@ -125,10 +125,10 @@ int newswire_is_cached(int fd, int64_t offset, size_t count) {
   return !waits_for_disk(fd, last);
 }
 
-size_t newswire_read_cached(int fd, int64_t offset, void *target, size_t count) {
+size_t newswire_read_cached(int fd, int64_t offset, void *target, size_t count, int is_there) {
   struct iovec part = {target, count};
   ssize_t result = preadv2(fd, &part, 1, offset, RWF_NOWAIT);
-  if (result < 0 && errno == EOPNOTSUPP) result = pread(fd, target, count, offset);
+  if (result < 0 && errno == EOPNOTSUPP && is_there) result = pread(fd, target, count, offset);
   return result < 0 ? 0 : (size_t)result;
 }
 

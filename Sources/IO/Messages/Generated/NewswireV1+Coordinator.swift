@@ -723,7 +723,8 @@ extension NewswireV1 {
   /// Changes the cluster. Any coordinator accepts any call and forwards it to the active one.
   ///
   /// Every change can have a `request_id`: any text of up to 64 bytes, preferably a new UUID. The cluster remembers the
-  /// last 4,096 topic changes and removals of brokers with an id, and which topics each of them created, deleted or altered.
+  /// last 4,096 topic changes and removals of brokers with an id, and which topics each of them created, deleted or altered:
+  /// fewer, if those are more than 32,768 in all.
   /// If a call is repeated with the same id, these topics get the same result as before, and only those that were refused
   /// are tried again. So a client that lost the response can simply retry. Without an id, each call is a separate change.
   /// Elections and draining can be repeated without an id.

@@ -40,9 +40,9 @@ int newswire_begin_sync(int fd);
 /// 1 if `count` bytes from `offset` can be read without waiting for the disk, or if that is unknown; otherwise 0.
 int newswire_is_cached(int fd, int64_t offset, size_t count);
 
-/// Reads up to the first page that is not in the page cache; 0 bytes on failure. Waits for the disk only where the file
-/// system cannot do otherwise.
-size_t newswire_read_cached(int fd, int64_t offset, void *target, size_t count);
+/// Reads up to the first page that is not in the page cache; 0 bytes on failure. A file system that cannot read without
+/// waiting is read only if the caller has checked that the data `is_there`.
+size_t newswire_read_cached(int fd, int64_t offset, void *target, size_t count, int is_there);
 
 /// Sends `signal` to the calling process when its parent ends. Negative errno on failure; -ESRCH if `parent` is not, or
 /// no longer, its parent.
