@@ -257,7 +257,7 @@ final class LocalPartition {
     case .highWatermarkMoved(let offset):
       log.acknowledged(before: offset)
       lane.replication.logGrew(self)
-      wakeAll()
+      readers?.callPaced(on: loop)
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
     case .askLeader(let leader, let position): if !isSuspended { lane.replication.ask(leader, position, for: self) }

@@ -1,4 +1,5 @@
 internal import Model
+internal import Runtime
 
 /// Callbacks that wait for the same event. Each is called once, in the order in which they were added.
 final class Waiters {
@@ -23,6 +24,8 @@ final class Waiters {
   /// An empty list for those that begin to wait while the others are called.
   private var spare: [Waiter] = []
   private var lastNumber = 0
+  private var pace = WakePace()
+  private var isCallComing = false
 
   var isEmpty: Bool { waiting.isEmpty }
 
@@ -30,6 +33,18 @@ final class Waiters {
     lastNumber += 1
     waiting.append(Waiter(number: lastNumber, body: body))
     return Ticket(waiters: self, number: lastNumber)
+  }
+
+  /// Calls few at once, and many as `WakePace` says: at the earliest after what this tick has to send, such as the
+  /// writer's acknowledgement.
+  func callPaced(on loop: EventLoop) {
+    guard !isCallComing else { return }
+    guard let delay = pace.delay(waking: waiting.count - cancelledCount, at: loop.now) else { return callAll() }
+    isCallComing = true
+    loop.schedule(after: delay) { [self] in
+      isCallComing = false
+      callAll()
+    }
   }
 
   func callAll() {

@@ -45,8 +45,11 @@ final class Scrubber {
   private static let outOfTurnMax = 1000
   /// The factor by which scrubbing slows down while the lane is being written to.
   private static let patience = 8
-  /// The pause between two replicas. Thousands of small ones should not keep an idle broker busy.
-  private var replicaPause: Duration { min(settings.interval / (10 * max(lane.places.count, 1)), .milliseconds(100)) }
+  /// The pause between two replicas: longer if there are thousands, which should not keep an idle broker busy.
+  private var replicaPause: Duration {
+    let count = max(lane.places.count, 1)
+    return min(settings.interval / (10 * count), .milliseconds(min(max(count / 2, 100), 1000)))
+  }
   /// The pause before checking again whether a replica is due.
   private var idlePause: Duration { min(max(settings.interval / 10, .milliseconds(200)), .seconds(60)) }
 
