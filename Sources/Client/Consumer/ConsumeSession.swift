@@ -280,7 +280,7 @@ final class ConsumeSession {
         progress: progress[partition])
       if queue.append(batch) { hold() }
     }
-    if answer.end { carryOnSoon() }
+    if answer.end, plan.isDrained(stream.id) { carryOnSoon() }
   }
 
   /// Records the position of a reader that starts at the end as processed, so that the next reader continues there and

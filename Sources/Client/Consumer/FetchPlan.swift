@@ -75,6 +75,14 @@ struct FetchPlan {
   /// All partitions, in order.
   var partitions: [TopicPartition] { entries.keys.sorted() }
 
+  /// The partitions that wait, in order. Usually they are few, and sorting thousands takes milliseconds.
+  private var waiting: [TopicPartition] {
+    entries.compactMap { if case .waits = $1.reading { $0 } else { nil } }.sorted()
+  }
+
+  /// True if all partitions of the stream have ended, or there is no such stream.
+  func isDrained(_ id: StreamID) -> Bool { streams[id]?.partitions.isEmpty ?? true }
+
   /// True if there are partitions and all of them have ended.
   var isFinished: Bool { !entries.isEmpty && entries.values.allSatisfy { $0.reading == .ended } }
 
@@ -141,8 +149,7 @@ struct FetchPlan {
 
   /// The topic has been deleted or never existed. Fails those of its partitions that have waited long enough.
   mutating func topicDeleted(_ topic: String, now: Instant) {
-    for partition in partitions where partition.topic == topic {
-      guard case .waits = entries[partition]!.reading, isUnknownForGood(partition, now) else { continue }
+    for partition in waiting where partition.topic == topic && isUnknownForGood(partition, now) {
       entries[partition]!.reading = .ended
       pendingEffects.append(.failed(partition, NewswireError(.unknownTopic, "topic \(topic) no longer exists")))
     }
@@ -181,7 +188,7 @@ struct FetchPlan {
     var byLeader: [Int32: [TopicPartition]] = [:]
     var unknown: Set<String> = []
     var wake: Instant?
-    for partition in partitions {
+    for partition in waiting {
       guard case .waits(let until) = entries[partition]!.reading else { continue }
       if let until, until > now {
         wake = min(wake ?? until, until)
@@ -204,7 +211,7 @@ struct FetchPlan {
 
   /// Metadata has changed: ends the pauses of partitions that were only waiting for a leader and now have one.
   mutating func leadersChanged(leaderOf: (TopicPartition) -> Int32?) {
-    for partition in partitions {
+    for partition in waiting {
       guard case .waits(_?) = entries[partition]!.reading, entries[partition]!.failures == 0,
         leaderOf(partition) != nil
       else { continue }
@@ -223,13 +230,12 @@ struct FetchPlan {
 
   /// Removes partitions from streams to brokers that no longer lead them.
   private mutating func followLeaders(_ leaderOf: (TopicPartition) -> Int32?) {
-    for partition in partitions {
-      guard case .read(let id) = entries[partition]!.reading, let leader = leaderOf(partition),
-        leader != streams[id]!.leader
-      else { continue }
-      streams[id]!.partitions.remove(partition)
-      entries[partition]!.reading = .waits(until: nil)
-      if streams[id]!.partitions.isEmpty { close(id) }
+    for (id, stream) in streams.sorted(by: { $0.key < $1.key }) {
+      let moved = stream.partitions.filter { leaderOf($0) ?? stream.leader != stream.leader }
+      guard !moved.isEmpty else { continue }
+      for partition in moved { entries[partition]!.reading = .waits(until: nil) }
+      streams[id]!.partitions.subtract(moved)
+      if isDrained(id) { close(id) }
     }
   }
 

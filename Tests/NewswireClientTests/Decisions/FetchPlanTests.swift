@@ -197,9 +197,9 @@ struct FetchPlanTests {
   func finished() {
     var plan = reading()
     #expect(plan.received(a, on: 1, nextOffset: 3, isEnd: true) == true)
-    #expect(!plan.isFinished)
+    #expect(!plan.isFinished && !plan.isDrained(1))
     #expect(plan.received(b, on: 1, nextOffset: 7, isEnd: true) == true)
-    #expect(plan.isFinished)
+    #expect(plan.isFinished && plan.isDrained(1))
     #expect(plan.close() == [.cancel(1)])
   }
 }
