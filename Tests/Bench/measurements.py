@@ -236,6 +236,9 @@ def partitions(cluster, settings, figures):
     name = "batches of 16 KiB over 10,000 partitions, limit: over 6"
     figures.add(f"{name}: throughput", many[SPEED], "MB/s", None, few[SPEED], (">=", 0.5))
     figures.add(f"{name}: broker CPU", many[BROKER_CPU], "s/GB", None, few[BROKER_CPU])
+    read = cluster.bench("consume", "--topic", "bench-10000", "--records", many["records"], "--warm-up", 0)
+    figures.add("consume from 10,000 partitions: throughput", read[SPEED], "MB/s")
+    figures.add("consume from 10,000 partitions: client CPU", read[CLIENT_CPU], "s/GB")
 
 
 def acknowledgements(cluster, settings, figures):
