@@ -52,6 +52,15 @@ struct ScrubScheduleTests {
     }
   }
 
+  @Test("the first round can begin anywhere, and leaves none out")
+  func beginning() {
+    var schedule = ScrubSchedule(interval: .seconds(100), firstShare: 0.5)
+    for place in [places[1], places[2], places[0], nil] {
+      #expect(schedule.next(among: places, at: after(0)) == place)
+      schedule.passed(at: after(0))
+    }
+  }
+
   @Test("one that is new comes first, and one that is gone is forgotten")
   func changes() {
     var schedule = ScrubSchedule(interval: .seconds(1))

@@ -5,6 +5,8 @@ internal import SegmentedLog
 struct ScrubSchedule {
   /// The time between two passes over a replica.
   let interval: Duration
+  /// The share of the replicas that the first round leaves for its end.
+  private let firstShare: Double
   /// When the last pass over each replica ended.
   private var passes: [TopicPartition: Instant] = [:]
   /// The replicas due for a pass, the next one last. Sorted once per round instead of for each of thousands.
@@ -15,7 +17,8 @@ struct ScrubSchedule {
   /// True if the pass has read more than the log held when it began. It might never catch up with a log that grows.
   var hasReadEnough: Bool { (current?.bytesLeft ?? 0) < 0 }
 
-  init(interval: Duration) { self.interval = interval }
+  /// Passes are forgotten at a restart, so each process should begin at another `firstShare`, from 0 to below 1.
+  init(interval: Duration, firstShare: Double = 0) { (self.interval, self.firstShare) = (interval, firstShare) }
 
   /// Returns the replica being scrubbed, or starts with the one that has waited longest.
   mutating func next(among places: some Collection<TopicPartition>, at now: Instant) -> TopicPartition? {
@@ -42,6 +45,9 @@ struct ScrubSchedule {
       case (let before?, let after?): (before, first) > (after, second)
       }
     }
+    guard passes.isEmpty else { return }
+    let skipped = Int(Double(waiting.count) * firstShare)
+    waiting = Array(waiting.suffix(skipped)) + waiting.dropLast(skipped)
   }
 
   /// Notes how far the current pass has got by reading `bytes` of a log that now has `logBytes`.

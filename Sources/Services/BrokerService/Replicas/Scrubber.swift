@@ -56,7 +56,7 @@ final class Scrubber {
   init(_ lane: BrokerLane, _ settings: ScrubSettings) {
     self.lane = lane
     self.settings = settings
-    schedule = ScrubSchedule(interval: settings.interval)
+    schedule = ScrubSchedule(interval: settings.interval, firstShare: .random(in: 0..<1))
   }
 
   /// Starts scrubbing, unless it is disabled.
