@@ -108,6 +108,9 @@ struct ColdReadTests {
     let writing = try await bench.open(folder)
     _ = try await writing.append([[UInt8]](repeating: content, count: 100))
     try await writing.close()
+    // File systems without a disk cannot read without waiting, and leave every search to the thread.
+    guard try forget(bench.file(Self.segment)) else { return }
+    _ = FileManager.default.contents(atPath: bench.file(Self.segment))
     let log = try await bench.open(folder)
     func needsThread(_ offset: Int64) async throws -> Bool {
       let (isLookUp, read): (Bool, LogRead?) = try await log.answers { log, completion in

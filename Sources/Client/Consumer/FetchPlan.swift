@@ -63,6 +63,10 @@ struct FetchPlan {
   private var streams: [StreamID: Stream] = [:]
   private var nextStream = 0
   private var pendingEffects: [Effect] = []
+  /// The topics whose leaders are in doubt.
+  private var stale: Set<String> = []
+  /// The same for all partitions, so that those that have failed together go on in one stream.
+  private var jitter: Double?
 
   init(
     resetPolicy: ResetPolicy, pause: RetryPause = RetryPause(), unknownTopicPatience: Duration = .seconds(2)
@@ -186,7 +190,6 @@ struct FetchPlan {
     var effects = pendingEffects
     pendingEffects = []
     var byLeader: [Int32: [TopicPartition]] = [:]
-    var unknown: Set<String> = []
     var wake: Instant?
     for partition in waiting {
       guard case .waits(let until) = entries[partition]!.reading else { continue }
@@ -195,13 +198,14 @@ struct FetchPlan {
       } else if let leader = leaderOf(partition) {
         byLeader[leader, default: []].append(partition)
       } else {
-        unknown.insert(partition.topic)
+        stale.insert(partition.topic)
         let again = now + pause.longest
         entries[partition]!.reading = .waits(until: again)
         wake = min(wake ?? again, again)
       }
     }
-    effects += unknown.sorted().map { .refresh(topic: $0) }
+    effects += stale.sorted().map { .refresh(topic: $0) }
+    stale = []
     for (leader, partitions) in byLeader.sorted(by: { $0.key < $1.key }) {
       effects += open(partitions, at: leader)
     }
@@ -283,7 +287,9 @@ struct FetchPlan {
     using generator: inout some RandomNumberGenerator
   ) {
     entries[partition]!.failures += 1
-    let delay = pause.delay(attempt: entries[partition]!.failures, using: &generator)
+    let jitter = jitter ?? RetryPause.jitter(using: &generator)
+    self.jitter = jitter
+    let delay = pause.delay(attempt: entries[partition]!.failures, jitter: jitter)
     if error.reason == .fencedLeaderEpoch, let end = error.metadata["end_offset"].flatMap({ Int64($0) }) {
       diverged(partition, at: end)
     } else if error.reason == .offsetOutOfRange, resetPolicy != .fail {
@@ -298,7 +304,7 @@ struct FetchPlan {
       pendingEffects.append(.failed(partition, error))
     } else if error.isOfLateMetadata ? !isUnknownForGood(partition, now) : error.isWorthRepeating {
       entries[partition]!.reading = .waits(until: now + delay)
-      if error.concernsLeadership { pendingEffects.append(.refresh(topic: partition.topic)) }
+      if error.concernsLeadership { stale.insert(partition.topic) }
     } else {
       entries[partition]!.reading = .ended
       pendingEffects.append(.failed(partition, error))

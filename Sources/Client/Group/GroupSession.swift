@@ -425,7 +425,9 @@ final class GroupSession {
   /// same names.
   func commit(_ offsets: [TopicPartition: Offset], _ done: @escaping Done) {
     var offsets = offsets
-    for (partition, token) in progress { offsets[partition]?.topicID = token.topicID }
+    for partition in Array(offsets.keys) {
+      if let token = progress[partition] { offsets[partition]?.topicID = token.topicID }
+    }
     commits.commit(offsets, isExplicit: true, done)
   }
 }

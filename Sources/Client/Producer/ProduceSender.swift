@@ -239,7 +239,9 @@ final class ProduceSender {
     if canSend {
       while failure == nil, let turn = scheduler.next(leaderOf: { leader(of: $0) }) { send(turn) }
     }
-    if scheduler.hasLeaderless { for slot in scheduler.leaderless { link.refresh(partition(of: slot).topic) } }
+    if scheduler.hasLeaderless {
+      for topic in Set(scheduler.leaderless.map { partition(of: $0).topic }) { link.refresh(topic) }
+    }
     if canSend || failure != nil, requests.isEmpty, !scheduler.hasLeaderless, !hasRecordsInDoubt {
       finishIdleActions()
     } else if sweepTimer == nil {

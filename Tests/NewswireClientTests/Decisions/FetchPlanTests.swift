@@ -193,6 +193,19 @@ struct FetchPlanTests {
     #expect(plan.plan(now: .ms(5000)) { _ in 1 } == [])
   }
 
+  @Test("partitions that have failed together go on together, after one look at their topic")
+  func together() {
+    var plan = reading()
+    var random = SystemRandomNumberGenerator()
+    plan.streamEnded(1, error: nil, now: .ms(0), using: &random)
+    let effects = plan.plan(now: .ms(0)) { _ in 1 }
+    guard case .wake(let at) = effects.last, effects.dropLast() == [.refresh(topic: "t")] else {
+      Issue.record("\(effects)")
+      return
+    }
+    #expect(plan.plan(now: at) { _ in 1 } == [.open(2, leader: 1, [start(a), start(b, .offset(7))])])
+  }
+
   @Test("reading is finished when every partition has come to its end")
   func finished() {
     var plan = reading()

@@ -316,6 +316,7 @@ final class BrokerLane {
 
   /// Gives up the replicas in folders that have failed.
   func leaveFailedFolders() {
+    guard !health.failedFolders.isEmpty else { return }
     for partition in partitions.values { leaveIfFailed(partition) }
   }
 

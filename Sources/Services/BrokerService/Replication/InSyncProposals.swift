@@ -17,7 +17,7 @@ final class InSyncProposals {
     case refused(InSyncSet.Proposal)
   }
 
-  private struct Proposal: Equatable, Sendable {
+  private struct Proposal: Sendable {
     let place: TopicPartition
     let proposal: InSyncSet.Proposal
   }
@@ -30,7 +30,7 @@ final class InSyncProposals {
   private let coordinators: Channel
   private let loop: EventLoop
   private let logger: Logger
-  private var gathered: [Proposal] = []
+  private var gathered: [TopicPartition: InSyncSet.Proposal] = [:]
   private var own: InSyncSet.Member?
   private var isAsking = false
 
@@ -42,10 +42,9 @@ final class InSyncProposals {
 
   /// Adds a proposal for the next call. `own` identifies this process.
   func add(_ proposal: InSyncSet.Proposal, for place: TopicPartition, of own: InSyncSet.Member) {
-    if self.own != own { gathered = [] }
+    if self.own != own { gathered = [:] }
     self.own = own
-    gathered.removeAll { $0.place == place }
-    gathered.append(Proposal(place: place, proposal: proposal))
+    gathered[place] = proposal
     guard !isAsking else { return }
     isAsking = true
     let me = LoopBound(self, on: loop)
@@ -58,8 +57,10 @@ final class InSyncProposals {
       isAsking = false
       return
     }
-    let asked = Array(gathered.prefix(Self.proposalsMax))
-    gathered.removeFirst(asked.count)
+    let asked = gathered.prefix(Self.proposalsMax).map { Proposal(place: $0.key, proposal: $0.value) }
+    for proposal in asked { gathered[proposal.place] = nil }
+    // A dictionary never shrinks.
+    if gathered.isEmpty { gathered = [:] }
     let request = NewswireInternalV1.AlterPartitionsRequest(
       brokerID: own.broker.rawValue, brokerEpoch: own.epoch.rawValue, partitions: asked.map(Self.alteration))
     let (me, coordinators) = (LoopBound(self, on: loop), coordinators)
@@ -109,7 +110,7 @@ final class InSyncProposals {
       onAnswer(asked.place, .decided(proposal.leaderEpoch, PartitionEpoch(result.partitionEpoch), isr))
     } else if result.reason == ErrorReason.ineligibleReplica.rawValue {
       // The leader no longer waits for the refused followers. A copy of the proposal could still let them in.
-      gathered.removeAll { $0 == asked }
+      if gathered[asked.place] == proposal { gathered[asked.place] = nil }
       onAnswer(asked.place, .refused(proposal))
     }
     // Any other refusal means that newer metadata is on its way, which will tell the current state.
