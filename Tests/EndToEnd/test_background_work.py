@@ -122,8 +122,14 @@ def test_the_files_of_idle_partitions_are_closed_again_after_they_have_been_read
         write(cluster, "resting", [types.Record(value=bytes(900))], partition)
     descriptors = Path(f"/proc/{cluster.pid('broker-1')}/fd")
 
+    def is_segment(link):
+        try:
+            return str(topic) in os.readlink(link)
+        except FileNotFoundError:  # It has just been closed.
+            return False
+
     def open_segments():
-        return sum(str(topic) in os.path.realpath(link) for link in descriptors.iterdir())
+        return sum(map(is_segment, descriptors.iterdir()))
 
     until("the partitions rest", lambda: open_segments() == 0)
     request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="resting")], until_end=True)

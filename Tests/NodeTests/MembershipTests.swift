@@ -150,12 +150,12 @@ struct MembershipTests {
   func leavingAlone() async throws {
     let gone = [Result<MembershipReply, Refusal>](
       repeating: .failure(Refusal(.coordinatorNotAvailable, "nobody answers")), count: 10_000)
-    let membership = membership(ScriptedCoordinator(registrations: [grant(1)], heartbeats: gone))
+    let coordinator = ScriptedCoordinator(registrations: [grant(1)], heartbeats: gone)
+    let membership = membership(coordinator)
     let run = Task { try await membership.run() }
     while membership.grant == nil { await Task.yield() }
-    let begin = ContinuousClock.now
     await membership.leave()
-    #expect(ContinuousClock.now - begin < .seconds(8))
+    #expect(coordinator.state.withLock { !$0.heartbeats.isEmpty }, "it has left before the coordinator answered again")
     try await run.value
   }
 

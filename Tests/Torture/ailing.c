@@ -51,6 +51,11 @@ ssize_t pwrite(int fd, const void *bytes, size_t count, off_t at) {
   return fails(fd, "write") ? -1 : syscall(SYS_pwrite64, fd, bytes, count, at);
 }
 
+// A disk that cannot be read has nothing in the page cache either.
+ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags) {
+  return fails(fd, "read") ? -1 : syscall(SYS_preadv2, fd, parts, count, at, 0, flags);
+}
+
 ssize_t pread(int fd, void *bytes, size_t count, off_t at) {
   return fails(fd, "read") ? -1 : syscall(SYS_pread64, fd, bytes, count, at);
 }

@@ -270,7 +270,7 @@ struct TLSConnectionTests {
   @Test("sends less at a time while many sockets are full, so that each holds little")
   func manyFullSockets() async throws {
     try await onLoop { loop, tls in
-      let all = (0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
+      let all = (0..<140_000).map { UInt8(truncatingIfNeeded: $0 / 1000) }
       func stalled() throws -> Scene {
         let scene = try Scene(loop, tls)
         scene.shakeHands()
@@ -279,7 +279,7 @@ struct TLSConnectionTests {
         return scene
       }
       var scenes = try (0..<20).map { _ in try stalled() }
-      #expect(scenes.map { all.count - $0.carried.toSend.count > 100_000 } == (0..<20).map { $0 < 16 })
+      #expect(scenes.map(\.carried.toSend.isEmpty) == (0..<20).map { $0 < 16 })
       for scene in scenes {
         scene.link.drain()
         scene.connection.pump()
@@ -287,7 +287,7 @@ struct TLSConnectionTests {
         #expect(scene.client.read() == all)
       }
       scenes.append(try stalled())
-      #expect(scenes[20].carried.toSend.count < 100_000, "as much as before")
+      #expect(scenes[20].carried.toSend.isEmpty, "as much as before")
       for scene in scenes { scene.connection.close("done") }
     }
   }
