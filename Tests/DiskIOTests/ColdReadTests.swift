@@ -47,6 +47,19 @@ struct ColdReadTests {
     }
   }
 
+  /// Reads as a consumer does, and tells whether that took the reading thread.
+  private func read(
+    _ log: TestLog, from offset: Int64, bytesMax: Int, below limit: Int64, _ hint: BatchPlace? = nil
+  ) async throws -> (isLookUp: Bool, read: LogRead?) {
+    try await log.answers { log, completion in
+      switch try log.read(from: Offset(offset), bytesMax: bytesMax, below: Offset(limit), hint: hint, check: .atOnce) {
+      case .read(let read): completion(.success((false, read)))
+      case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
+      case .nothing, .outOfRange: completion(.success((false, nil)))
+      }
+    }
+  }
+
   @Test("the loop does not wait for the disk: what is not in memory is read beside it, and then is in memory")
   func besideLoop() async throws {
     let bench = try Workbench()
@@ -77,20 +90,11 @@ struct ColdReadTests {
     try await writing.close()
     // A log that is opened again knows no positions.
     let log = try await bench.open(folder)
-    func read(_ offset: Int64, bytesMax: Int, _ hint: BatchPlace?) async throws -> (isLookUp: Bool, read: LogRead?) {
-      try await log.answers { log, completion in
-        switch try log.read(from: Offset(offset), bytesMax: bytesMax, below: Offset(7), hint: hint, check: .atOnce) {
-        case .read(let read): completion(.success((false, read)))
-        case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
-        case .nothing, .outOfRange: completion(.success((false, nil)))
-        }
-      }
-    }
-    var hint = try await read(0, bytesMax: 1, nil).read?.next
+    var hint = try await read(log, from: 0, bytesMax: 1, below: 7).read?.next
     // Up to the size, one batch that exceeds it, and up to the limit.
     for (offsets, bytesMax) in [(Int64(1)..<4, 390_000), (4..<5, 70_000), (5..<7, 1 << 20)] {
       let isOnDisk = try isCold && forget(bench.file(Self.segment))
-      let (isLookUp, found) = try await read(offsets.lowerBound, bytesMax: bytesMax, hint)
+      let (isLookUp, found) = try await read(log, from: offsets.lowerBound, bytesMax: bytesMax, below: 7, hint)
       #expect(found?.batches.slice?.array == offsets.flatMap { stamped(content, $0) })
       if isOnDisk || bytesMax < content.count { #expect(isLookUp) }
       hint = found?.next
@@ -113,14 +117,8 @@ struct ColdReadTests {
     _ = FileManager.default.contents(atPath: bench.file(Self.segment))
     let log = try await bench.open(folder)
     func needsThread(_ offset: Int64) async throws -> Bool {
-      let (isLookUp, read): (Bool, LogRead?) = try await log.answers { log, completion in
-        switch try log.read(from: Offset(offset), bytesMax: 1, below: Offset(100), check: .atOnce) {
-        case .read(let read): completion(.success((false, read)))
-        case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
-        case .nothing, .outOfRange: completion(.success((false, nil)))
-        }
-      }
-      #expect(try read?.batches.contents().array == stamped(content, offset))
+      let (isLookUp, found) = try await read(log, from: offset, bytesMax: 1, below: 100)
+      #expect(try found?.batches.contents().array == stamped(content, offset))
       return isLookUp
     }
     // The first one opens the files.

@@ -9,7 +9,7 @@ import pytest
 from test_bombs import MIB, peak_bytes
 
 from Harness import kafka
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, resident_bytes, until
 from Harness.stubs import broker, types
 
 SETTINGS = {
@@ -142,7 +142,7 @@ def test_a_partition_that_has_been_used_takes_less_than_4_kb_once_it_is_idle(clu
     count = 4000
 
     def memory():
-        return int(Path(f"/proc/{cluster.pid('broker-1')}/status").read_text().split("RssAnon:")[1].split()[0]) << 10
+        return resident_bytes(cluster.pid("broker-1"))
 
     def use(topic, partitions):
         cluster.create_topic(topic, partitions)

@@ -154,7 +154,9 @@ struct MembershipTests {
     let membership = membership(coordinator)
     let run = Task { try await membership.run() }
     while membership.grant == nil { await Task.yield() }
+    let begin = ContinuousClock.now
     await membership.leave()
+    #expect(ContinuousClock.now - begin < .seconds(8))
     #expect(coordinator.state.withLock { !$0.heartbeats.isEmpty }, "it has left before the coordinator answered again")
     try await run.value
   }
