@@ -70,6 +70,8 @@ struct ChildProcessTests {
     loop.stop()
     #expect(await end == .signalled(SIGKILL))
     kill(child.id, SIGKILL)
+    // Swift Testing spins on a zombie that is not its own, and then misses the end of every exit test.
+    waitpid(child.id, nil, 0)
   }
 
   @Test("a process that is bound to another than its parent is told so")
