@@ -38,6 +38,8 @@ final class ClusterLink {
   /// The streams for small writes on those routes.
   private var produceStreams: [Int32: SharedProduceStream] = [:]
   private var listeners: [Int: (MetadataCache.Change) -> Void] = [:]
+  /// Topics with leaders from refusals, of which the listeners have not been told yet.
+  private var learned: Set<String> = []
   private var nextListener = 0
   /// The node that is asked for metadata, until it fails or falls behind.
   private(set) var informant: NodeAddress
@@ -177,7 +179,15 @@ final class ClusterLink {
     guard let leader = error.namedLeader,
       cache.learn(partition, leader: leader.id, leaderEpoch: leader.epoch, topicID: error.metadata["topic_id"])
     else { return }
-    tell([.topic(partition.topic)])
+    // Listeners go through all partitions of a topic, and thousands may be refused together.
+    if learned.isEmpty { loop.schedule(after: .zero) { [weak self] in self?.tellLearned() } }
+    learned.insert(partition.topic)
+  }
+
+  private func tellLearned() {
+    let names = learned.sorted()
+    learned = []
+    if !isClosed { tell(names.map { .topic($0) }) }
   }
 
   private func tell(_ changes: [MetadataCache.Change]) {
