@@ -92,8 +92,7 @@ def test_a_large_request_takes_only_the_object_that_owns_its_memory(scratch):
     assert each <= 1.5
 
 
-def test_reading_records_that_were_written_one_by_one_copies_no_list_of_them(scratch):
-    """A copy for each batch would make the time grow with the square of their number."""
+def test_reading_plain_records_takes_no_memory_for_each_record_or_batch(scratch):
     with Counted(scratch) as cluster:
         cluster.bench("calls", FEW, "--call", "produce", "--topic", "single", "--partitions", 1, "--acks", "1", "--under-way", 1)
         request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="single", beginning=True)], until_end=True)
@@ -101,5 +100,4 @@ def test_reading_records_that_were_written_one_by_one_copies_no_list_of_them(scr
         count = sum(len(answer.records) for answer in cluster.broker().Consume(request, timeout=60))
         each = (cluster.allocations() - before) / count
     print(round(each, 2))
-    # One is for the record's value.
-    assert count >= FEW and each < 1.5
+    assert count >= FEW and each < 0.1

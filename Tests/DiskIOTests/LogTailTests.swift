@@ -89,16 +89,16 @@ struct LogTailTests {
     try await log.close()
   }
 
-  @Test("large batches are kept for consumers, not for followers", arguments: [false, true])
-  func large(isFollower: Bool) async throws {
+  @Test("large batches are kept for consumers, not for others", arguments: [LogReader.consumer, .follower, .passing])
+  func large(reader: LogReader) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let log = try await bench.open(bench.folder())
     let content = try batch(1, bytes: 100_000)
-    try await log.get { _ = try $0.read(from: .zero, bytesMax: 1, below: .zero, deleted: isFollower) }
+    try await log.get { _ = try $0.read(from: .zero, bytesMax: 1, below: .zero, by: reader) }
     _ = try await log.append([content])
     let found = try await read(log, .zero)
-    #expect(found?.isInMemory == !isFollower && found?.bytes == stamped(content, 0))
+    #expect(found?.isInMemory == (reader == .consumer) && found?.bytes == stamped(content, 0))
     try await log.close()
   }
 

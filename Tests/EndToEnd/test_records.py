@@ -223,6 +223,19 @@ def test_a_stream_goes_on_after_a_request_that_is_refused(cluster, topic):
     assert [answers[n].partitions[0].base_offset for n in (1, 3)] == [0, 1]
 
 
+@pytest.mark.parametrize("codec, compress", [(0, bytes), (1, gzip.compress)])
+def test_a_batch_that_leaves_its_greatest_timestamp_to_the_broker_gets_it(cluster, topic, codec, compress):
+    records = [kafka.Record(b"v", timestamp_ms=1_700_000_000_000 + late) for late in (0, 9, 3)]
+    batch = kafka.encode(records, codec=codec, compress=compress, greatest=-1)
+    answer = cluster.broker().Produce(broker.ProduceRequest(topic=topic, partition=0, batches=batch), timeout=20)
+    assert answer.partitions[0].timestamp_ms == 1_700_000_000_009
+    place = broker.ListOffsetsPartition(topic=topic, partition=0, max_timestamp=True)
+    assert cluster.broker().ListOffsets(broker.ListOffsetsRequest(partitions=[place]), timeout=20).partitions[0].offset == 1
+    request = broker.FetchRequest(partitions=[broker.FetchPartition(topic=topic, partition=0)])
+    read = cluster.broker().Fetch(request, timeout=20).partitions[0].records
+    assert [each.timestamp_ms for each in read] == [each.timestamp_ms for each in records]
+
+
 def test_the_newest_record_is_found_while_segments_are_closed(cluster, name):
     cluster.create_topic(name, **{"segment.bytes": "1024"})
     place = broker.ListOffsetsPartition(topic=name, partition=0, max_timestamp=True)

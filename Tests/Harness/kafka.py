@@ -47,7 +47,7 @@ def encode(
     records, timestamp_ms=1_700_000_000_000, codec=0, compress=lambda b: b, producer=(-1, -1, -1), **wrong
 ):
     """Encodes a batch of records. `producer` is its ID, epoch and first sequence number. `wrong` replaces header
-    fields (magic, crc, length, count, last_delta) or `inside`, the bytes of the records."""
+    fields (magic, crc, length, count, last_delta, greatest) or `inside`, the bytes of the records."""
     body = b""
     for delta, record in enumerate(records):
         stamp = (record.timestamp_ms or timestamp_ms) - timestamp_ms
@@ -57,7 +57,7 @@ def encode(
             inner += blob(name.encode()) + blob(value)
         body += varint(len(inner)) + inner
     body = compress(wrong.get("inside", body))
-    greatest = max((r.timestamp_ms or timestamp_ms) for r in records)
+    greatest = wrong.get("greatest", max((r.timestamp_ms or timestamp_ms) for r in records))
     last = wrong.get("last_delta", len(records) - 1)
     count = wrong.get("count", len(records))
     tail = struct.pack(">hiqqqhii", codec, last, timestamp_ms, greatest, *producer, count) + body

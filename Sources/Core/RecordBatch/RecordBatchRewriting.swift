@@ -87,6 +87,13 @@ extension RecordBatchView {
     }
   }
 
+  /// Returns the batch with another greatest timestamp in its header.
+  public func stating(maxTimestamp: Timestamp) throws(RecordBatchError) -> [UInt8] {
+    var new = header
+    new.maxTimestamp = maxTimestamp
+    return try new.sealed(Array(bytes))
+  }
+
   /// Returns the batch without records, to preserve a producer's last sequence number.
   public func emptied() throws(RecordBatchError) -> [UInt8] {
     var new = header

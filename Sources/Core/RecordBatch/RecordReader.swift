@@ -103,6 +103,7 @@ public struct RecordReader {
 extension RecordView {
   /// Returns the headers in order; `records` is the block that the record was read from.
   public func headers(in records: UnsafeRawBufferPointer) -> [RecordHeaderView] {
+    guard headersCount > 0 else { return [] }
     var parser = RecordParser(bytes: records, position: headers.lowerBound, end: headers.upperBound)
     var found: [RecordHeaderView] = []
     found.reserveCapacity(headersCount)

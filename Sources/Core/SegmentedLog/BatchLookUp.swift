@@ -38,21 +38,30 @@ public struct BatchLookUp: Hashable, Sendable {
   }
 
   /// The same lookup with a known `start`, and a `range` that covers the first batch. Reads only the index and a few
-  /// headers. Nil if they do not lead there: `perform` then finds the batch or tells why not.
+  /// headers. Nil if the index is faulty or there is no such batch; `perform` handles both.
   public func located(on storage: some LogStorage) throws(LogFailure) -> BatchLookUp? {
     guard start == nil else { return self }
     var scanner = SegmentScanner(
       storage: storage, segment: segment.id, end: segment.end.position, windowBytes: Self.locatingBytes)
     var search = IndexSearch(storage: storage, segment: segment)
     var place = try search.start(for: offset, scanner: &scanner)
-    guard !search.foundFault else { return nil }
-    while case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) {
-      guard header.nextOffset <= offset else {
-        var located = self
-        (located.start, located.bytesMax) = (place, max(bytesMax, header.sizeInBytes))
-        return located
+    guard !search.foundFault, let first = try skipToFirst(from: &place, with: &scanner) else { return nil }
+    var located = self
+    (located.start, located.bytesMax) = (place, max(bytesMax, first.sizeInBytes))
+    return located
+  }
+
+  /// Moves `place` to the batch that contains the offset, and returns its header; nil if the segment ends before.
+  private func skipToFirst(
+    from place: inout LogPosition, with scanner: inout SegmentScanner<some LogStorage>
+  ) throws(LogFailure) -> RecordBatchHeader? {
+    while offset < segment.end.offset {
+      switch try scanner.batch(at: place.position, expected: place.offset) {
+      case .batch(let header) where header.nextOffset > offset: return header
+      case .batch(let header): place.pass(header)
+      case .end: throw damaged(place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+      case .invalid(let finding): throw damaged(place, finding)
       }
-      place.pass(header)
     }
     return nil
   }
@@ -63,19 +72,7 @@ public struct BatchLookUp: Hashable, Sendable {
     var search = IndexSearch(storage: storage, segment: segment)
     var place: LogPosition
     if let start { place = start } else { place = try search.start(for: offset, scanner: &scanner) }
-
-    // Skip the batches before the one that contains the offset.
-    var first: RecordBatchHeader?
-    skipping: while offset < segment.end.offset {
-      switch try scanner.batch(at: place.position, expected: place.offset) {
-      case .batch(let header) where header.nextOffset > offset:
-        first = header
-        break skipping
-      case .batch(let header): place.pass(header)
-      case .end: throw damaged(place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
-      case .invalid(let finding): throw damaged(place, finding)
-      }
-    }
+    let first = try skipToFirst(from: &place, with: &scanner)
     let isIndexWrong = search.foundFault && segment.areIndexesWritten
     guard let first else { return Answer(batches: nil, isIndexWrong: isIndexWrong) }
 

@@ -42,10 +42,11 @@ struct LogTail {
   init(_ memory: TailMemory) { self.memory = memory }
 
   /// Called when a reader has reached the end of the log, or read from here, and will want the next batches.
-  mutating func want(byConsumer isConsumer: Bool) {
+  mutating func want(by reader: LogReader) {
+    guard reader != .passing else { return }
     isWanted = true
     wasRead = true
-    if isConsumer { credit = Self.creditMax }
+    if reader == .consumer { credit = Self.creditMax }
   }
 
   /// Frees the memory if nobody has read here since the last call.

@@ -40,6 +40,16 @@ public enum ReadCheck: Sendable {
   case lookUp
 }
 
+/// Who reads a log.
+public enum LogReader: Sendable {
+  /// It is likely to follow the log's end.
+  case consumer
+  /// It follows the end too, and also gets deleted records that still exist.
+  case follower
+  /// It will not wait for new records, so none are kept in memory for it.
+  case passing
+}
+
 extension Payload {
   /// The bytes of the batches. Blocks if they are in a file and not cached by the operating system.
   public func contents() throws(LogFailure) -> ByteSlice {
@@ -111,17 +121,16 @@ extension PartitionLog {
 
   /// Reads whole batches from `offset` on, if they can be found and read without the disk. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
-  ///
-  /// Followers pass `deleted`, which includes deleted records that still exist.
   public func read(
-    from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, deleted: Bool = false,
+    from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, by reader: LogReader = .consumer,
     check: ReadCheck = .none
   ) throws(LogFailure) -> LogReadAnswer {
+    let deleted = reader == .follower
     switch log.read(
       from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
     {
     case .nothing:
-      tail.want(byConsumer: !deleted)
+      tail.want(by: reader)
       return .nothing
     case .outOfRange(let range): return .outOfRange(range)
     case .lookUp(let search):
@@ -131,7 +140,7 @@ extension PartitionLog {
       return readAtOnce(located, in: located.range, areOld: true)
     case .found(let batches):
       if let read = readTail(batches, from: offset, below: limit) {
-        tail.want(byConsumer: !deleted)
+        tail.want(by: reader)
         return .read(read)
       }
       let file = try files.open(.records(batches.start.segment))
@@ -217,7 +226,8 @@ extension PartitionLog {
     _ search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     do throws(LogFailure) {
-      switch try read(from: search.offset, bytesMax: search.bytesMax, below: search.limit, check: .lookUp) {
+      switch try read(from: search.offset, bytesMax: search.bytesMax, below: search.limit, by: .passing, check: .lookUp)
+      {
       case .nothing: completion(.success(nil))
       case .outOfRange: completion(.failure(.deleted(search.offset)))
       case .read(let read): completion(.success(read))
@@ -228,11 +238,11 @@ extension PartitionLog {
 
   /// Reads from `offset` on, searching the disk if necessary. Calls back immediately if that is not needed.
   public func read(
-    from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, check: ReadCheck = .none,
-    completion: @escaping (Result<LogReadAnswer, LogFailure>) -> Void
+    from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, by reader: LogReader = .consumer,
+    check: ReadCheck = .none, completion: @escaping (Result<LogReadAnswer, LogFailure>) -> Void
   ) {
     do {
-      let answer = try read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, check: check)
+      let answer = try read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, by: reader, check: check)
       guard case .lookUp(let search) = answer else { return completion(.success(answer)) }
       look(up: search) { completion($0.map { $0.map(LogReadAnswer.read) ?? .nothing }) }
     } catch { completion(.failure(error)) }

@@ -106,10 +106,7 @@ final class MetadataLog {
   fileprivate func read(
     after end: MetadataOffset, completion: @escaping (Result<Payload?, any Error>) -> Void
   ) {
-    let from = Offset(end.rawValue)
-    // A read at the end would have the log keep new batches in memory for a reader that never comes.
-    guard from != log.logEndOffset else { return completion(.success(nil)) }
-    log.read(from: from, bytesMax: Self.readBytes, below: log.logEndOffset) { result in
+    log.read(from: Offset(end.rawValue), bytesMax: Self.readBytes, below: log.logEndOffset, by: .passing) { result in
       completion(
         result.mapError { $0 as any Error }.flatMap { answer in
           switch answer {

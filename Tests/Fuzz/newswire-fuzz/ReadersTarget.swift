@@ -1,3 +1,4 @@
+import Bytes
 import Compression
 import Messages
 import Model
@@ -18,16 +19,15 @@ func fuzzReaders(_ bytes: UnsafeRawBufferPointer) {
 
 private func readAsBroker(_ content: [UInt8], from start: Offset) {
   content.withUnsafeBytes { bytes in
-    var parts = PartsOfRecords(from: start, bytesMax: 500)
+    var parts = PartsOfRecords(from: start, for: .consumed, bytesMax: 500, batchesBytes: bytes.count)
     let allowance = UnpackAllowance.readAhead
     var batches = RecordBatchSequence(bytes)
     while let batch = try? batches.next(), (try? parts.add(batch, allowance.open)) != nil {}
     for part in parts.finish(at: Offset(1 << 60)) {
-      guard !part.records.isEmpty, part.records.allSatisfy({ $0.offset >= start.rawValue }) else {
-        fatalError("a part of \(part.records.count) records")
+      let records = (try? NewswireV1.ConsumeResponse(decoding: part.records.bytes))?.records ?? []
+      guard !records.isEmpty, records.allSatisfy({ $0.offset >= start.rawValue }) else {
+        fatalError("a part of \(records.count) records")
       }
-      let message = NewswireV1.ConsumeResponse(topic: "t", records: part.records)
-      _ = message.serialized
     }
   }
 }

@@ -58,10 +58,31 @@ package enum WireCodec {
     let head = (storage.base + offset).assumingMemoryBound(to: UInt8.self)
     protobuf_c_message_pack(wire, head)
     guard payload.count > 0 else { return EncodedMessage(head: ByteSlice(storage, offset: offset, count: count)) }
-    var end = count
-    end += putVarint(UInt64(MessageSchema.payloadField) << 3 | 2, at: head + end)
-    end += putVarint(UInt64(payload.count), at: head + end)
+    let end = count + putFieldHead(MessageSchema.payloadField, count: payload.count, at: head + count)
     return EncodedMessage(head: ByteSlice(storage, offset: offset, count: end), payload: payload)
+  }
+
+  /// A field of bytes or a message, in pieces: its tag and length, and then `contents`.
+  static func field(_ number: UInt32, holding contents: [ByteSlice]) -> [ByteSlice] {
+    let count = contents.reduce(0) { $0 + $1.count }
+    let (storage, offset) = Arena.ofThisThread.messages.room(for: fieldHeadBytes(number, count: count))
+    let end = putFieldHead(number, count: count, at: (storage.base + offset).assumingMemoryBound(to: UInt8.self))
+    return [ByteSlice(storage, offset: offset, count: end)] + contents
+  }
+
+  /// The size of the tag and length of a field that holds `count` bytes.
+  static func fieldHeadBytes(_ number: UInt32, count: Int) -> Int {
+    varintBytes(UInt64(number) << 3) + varintBytes(UInt64(count))
+  }
+
+  /// Writes the tag and length of a field that holds `count` bytes, and returns their size.
+  static func putFieldHead(_ number: UInt32, count: Int, at target: UnsafeMutablePointer<UInt8>) -> Int {
+    let tagBytes = putVarint(UInt64(number) << 3 | 2, at: target)
+    return tagBytes + putVarint(UInt64(count), at: target + tagBytes)
+  }
+
+  private static func varintBytes(_ value: UInt64) -> Int {
+    (UInt64.bitWidth - (value | 1).leadingZeroBitCount + 6) / 7
   }
 
   private static func putVarint(_ value: UInt64, at target: UnsafeMutablePointer<UInt8>) -> Int {

@@ -25,9 +25,9 @@ struct OutboundQueue {
   private(set) var chargedBytes = 0
   private static let blockBytes = 4 << 10
 
-  /// Queues a gRPC message. Its size must fit into 32 bits.
-  mutating func append(message head: ByteSlice, _ payload: Payload, isCompressed: Bool) {
-    let length = UInt32(head.count + payload.count)
+  /// Queues a gRPC message, which may go on in further `pieces`. Its size must fit into 32 bits.
+  mutating func append(message head: ByteSlice, _ payload: Payload, _ pieces: [ByteSlice], isCompressed: Bool) {
+    let length = UInt32(pieces.reduce(head.count + payload.count) { $0 + $1.count })
     append(
       Item(
         prefix: (
@@ -35,6 +35,7 @@ struct OutboundQueue {
           UInt8(truncatingIfNeeded: length >> 8), UInt8(truncatingIfNeeded: length)
         ),
         prefixCount: 5, head: head, payload: payload))
+    for piece in pieces { append(raw: piece) }
   }
 
   /// Queues raw bytes without gRPC framing.

@@ -164,6 +164,13 @@ final class ServerCall {
     }
   }
 
+  /// Queues a message that consists of `pieces`, uncompressed. It must be smaller than 4 GiB.
+  func send(pieces: [ByteSlice]) {
+    guard !isAnswered else { return }
+    sendHeaders()
+    stream.send(message: .empty, payload: .none, pieces: pieces, isCompressed: false)
+  }
+
   /// Ends the call successfully.
   func finish(_ trailers: Metadata = Metadata()) {
     guard !isAnswered else { return }

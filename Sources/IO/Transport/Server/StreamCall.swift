@@ -1,4 +1,4 @@
-import Bytes
+public import Bytes
 public import Messages
 import Model
 public import Runtime
@@ -70,6 +70,11 @@ public final class StreamCall<Request: Message, Response: Message> {
     guard isCurrent else { return }
     let encoded = response.encoded()
     call.send(encoded.head, encoded.payload, compress: compress)
+  }
+
+  /// Queues a message without a payload, together with more of its `fields` that are already encoded.
+  public func send(_ response: Response, with fields: ByteSlice) {
+    if isCurrent { call.send(response.encoded().head, .bytes(fields)) }
   }
 
   /// Ends the call, after sending what is queued.

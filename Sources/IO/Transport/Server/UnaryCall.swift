@@ -1,3 +1,4 @@
+public import Bytes
 public import Messages
 public import Runtime
 
@@ -65,6 +66,14 @@ public struct UnaryCall<Response: Message> {
     let encoded = response.encoded()
     call.cancelled = nil
     call.send(encoded.head, encoded.payload, compress: call.isAnswerCompressed)
+    call.finish(call.trailers)
+  }
+
+  /// Sends a response that is already encoded, and ends the call. The pieces are neither copied nor compressed.
+  public func reply(pieces: [ByteSlice]) {
+    guard isAwaited else { return }
+    call.cancelled = nil
+    call.send(pieces: pieces)
     call.finish(call.trailers)
   }
 

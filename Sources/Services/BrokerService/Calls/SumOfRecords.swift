@@ -93,7 +93,8 @@ struct SumOfRecords: Sendable {
   /// The next batches; nil if there are none before the end of the range.
   private func piece(from offset: Offset, bytesMax: Int, on lanes: BrokerLanes) async throws -> LogRead? {
     try await lanes.on(place) { [range] partition, completion in
-      partition.log.read(from: offset, bytesMax: bytesMax, below: range.upperBound, check: .lookUp) { result in
+      partition.log.read(from: offset, bytesMax: bytesMax, below: range.upperBound, by: .passing, check: .lookUp) {
+        result in
         switch result {
         case .success(.read(let read)): completion(.success(read))
         case .success: completion(.success(nil))

@@ -190,13 +190,13 @@ final class ConsumeCursor {
   private func done(_ step: ReadStep) {
     guard !isClosed else { return }
     switch step {
-    case .answer(let answer):
+    case .answer(let answer, let packed):
       if let error = answer.error { return failed(Refusal(detail: error), isReading: true) }
       lostSince = nil
       start = .offset(Offset(answer.nextOffset))
       hasAnswered = true
       leaderEpoch = answer.epochToResumeWith.map { LeaderEpoch($0) } ?? leaderEpoch
-      owner?.took(.answer(ended(answer)), self)
+      owner?.took(.answer(ended(answer), packed: packed), self)
     case .waiting:
       isWaiting = source != nil
       owner?.took(step, self)

@@ -28,7 +28,8 @@ struct ConsumePlan: Sendable {
     try Self.check(partitionCount: request.partitions.count)
     try Refusal.checkLength(of: request.rack, field: "rack")
     wishes = ReadWishes(
-      isStructured: try Self.isStructured(request.form), bytesMax: try Self.bytesMax(request.maxBytes),
+      isStructured: try Self.isStructured(request.form), recordsField: .consumed,
+      bytesMax: try Self.bytesMax(request.maxBytes),
       untilEnd: request.untilEnd,
       // Only the leader knows the current end.
       rack: request.untilEnd ? "" : request.rack, isChecked: request.checked)

@@ -1,3 +1,4 @@
+internal import Bytes
 internal import ClusterMetadata
 internal import Messages
 internal import Model
@@ -110,8 +111,8 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     reserve(-reservedBytes / readingCount)
     readingCount -= 1
     switch step {
-    case .answer(let answer):
-      call.send(answer)
+    case .answer(let answer, let packed):
+      if packed.bytes.isEmpty { call.send(answer) } else { call.send(answer, with: packed.bytes) }
       if answer.end { end(cursor) } else { ready.append(cursor) }
     case .waiting: break
     case .failed(let refusal): fail(cursor, refusal)

@@ -28,7 +28,8 @@ final class FetchOperation: CursorOwner {
   private var cursors: [ConsumeCursor?] = []
   private var relays = ReadRelays()
   private var answers: [NewswireV1.FetchedPartition] = []
-  /// The batches of each partition.
+  private var isStructured = false
+  /// The batches of each partition, or its packed records.
   private var payloads: [[Payload]] = []
   /// How many bytes each partition has given.
   private var sizes: [Int] = []
@@ -74,7 +75,7 @@ final class FetchOperation: CursorOwner {
     guard request.minBytes >= 0 else {
       throw Refusal(.invalidRequest, "min_bytes is \(request.minBytes)", field: "min_bytes")
     }
-    let isStructured = try ConsumePlan.isStructured(request.form)
+    isStructured = try ConsumePlan.isStructured(request.form)
     bytesMax = try ConsumePlan.bytesMax(request.maxBytes)
     bytesMin = min(max(1, Int(request.minBytes)), bytesMax)
     let wait = min(request.maxWait?.duration ?? .zero, Self.waitMax)
@@ -89,7 +90,7 @@ final class FetchOperation: CursorOwner {
         topic: $0.topic, topicID: $0.topicID, partition: $0.partition, highWatermark: -1, logStartOffset: -1,
         lastStableOffset: -1, nextOffset: $0.offset)
     }
-    cursors = request.partitions.indices.map { cursor(at: $0, isStructured) }
+    cursors = request.partitions.indices.map { cursor(at: $0) }
     isWaitOver = wait == .zero
     if !isWaitOver { after(wait) { $0.endWait() } }
     ending = lane.whenStopping { [weak self] in
@@ -104,7 +105,7 @@ final class FetchOperation: CursorOwner {
     timers.append(call.loop.schedule(after: delay) { [weak self] in self.map(body) })
   }
 
-  private func cursor(at index: Int, _ isStructured: Bool) -> ConsumeCursor? {
+  private func cursor(at index: Int) -> ConsumeCursor? {
     let wanted = request.partitions[index]
     do throws(Refusal) {
       let topic = try lane.image.topic(called: wanted.topic, id: wanted.topicID)
@@ -116,7 +117,7 @@ final class FetchOperation: CursorOwner {
       }
       let own = wanted.maxBytes == 0 ? bytesMax : min(Int(wanted.maxBytes), bytesMax)
       let wishes = ReadWishes(
-        isStructured: isStructured, bytesMax: own, untilEnd: false,
+        isStructured: isStructured, recordsField: .fetched, bytesMax: own, untilEnd: false,
         leaderKnownAs: wanted.leaderEpoch.map { LeaderEpoch($0) }, rack: request.rack, isChecked: request.checked)
       let part = ConsumePlan.Part(
         topic: topic.name, place: topic.place(wanted.partition), start: .offset(Offset(wanted.offset)),
@@ -165,7 +166,7 @@ final class FetchOperation: CursorOwner {
       guard turns.silent.contains(index) || wantsMore else { continue }
       reading = cursor
       let next = max(1, min(cursor.wishes.bytesMax - sizes[index], room(cursor.wishes)))
-      if cursor.wishes.isStructured { reserve(bytes + next) }
+      if isStructured { reserve(bytes + next) }
       cursor.read(bytesMax: next)
     }
     isPumping = false
@@ -184,14 +185,15 @@ final class FetchOperation: CursorOwner {
     guard keptAlive != nil, cursor === reading else { return }
     reading = nil
     switch step {
-    case .answer(let answer): take(answer, cursor)
+    case .answer(let answer, let packed):
+      take(answer, answer.records.isEmpty ? packed : PackedRecords(fetched: answer.records), cursor)
     // A partition without an answer yet will give one as soon as it can.
     case .waiting: break
     case .failed(let refusal):
       refuse(cursor.index, refusal)
       turns.settle(cursor.index)
     }
-    if cursor.wishes.isStructured { reserve(bytes) }
+    if isStructured { reserve(bytes) }
     pump()
   }
 
@@ -202,15 +204,14 @@ final class FetchOperation: CursorOwner {
     pump()
   }
 
-  private func take(_ answer: NewswireV1.ConsumeResponse, _ cursor: ConsumeCursor) {
+  private func take(_ answer: NewswireV1.ConsumeResponse, _ records: PackedRecords, _ cursor: ConsumeCursor) {
     let index = cursor.index
     turns.settle(index)
     answers[index].highWatermark = answer.highWatermark
     answers[index].logStartOffset = answer.logStartOffset
     answers[index].lastStableOffset = answer.lastStableOffset
     answers[index].leaderEpoch = answer.leaderEpoch
-    let isEmpty = answer.batches.count == 0 && answer.records.isEmpty
-    let size = answer.batches.count + answer.records.reduce(0) { $0 + $1.roughSize }
+    let size = answer.batches.count + records.weight
     let wasFullElsewhere = answer.highWatermark < 0
     guard bytes == 0 || bytes + size <= bytesMax && !wasFullElsewhere else {
       // What does not fit is left for the next fetch, which need not wait for it. The answer counts as full, or every
@@ -220,12 +221,11 @@ final class FetchOperation: CursorOwner {
       return
     }
     answers[index].nextOffset = answer.nextOffset
-    if !isEmpty {
+    if size > 0 {
       bytes += size
       sizes[index] += size
-      payloads[index].append(answer.batches)
+      payloads[index].append(isStructured ? .bytes(records.bytes) : answer.batches)
       answers[index].batchesBytes += Int32(answer.batches.count)
-      answers[index].records += answer.records
     }
     // Asked again, the cursor waits until there is more.
     if wantsMore, sizes[index] < cursor.wishes.bytesMax { turns.isReady(index) }
@@ -280,26 +280,33 @@ final class FetchOperation: CursorOwner {
       isSilenceTimed = true
       return
     }
-    let call = call
-    call.trailers = calls.trailers
-    let filled = payloads.joined().filter { $0.count > 0 }
-    var response = API.FetchResponse(partitions: answers)
     close()
-    guard filled.count > 1 else {
-      if let only = filled.first { response.batches = only }
-      return call.reply(response)
+    call.trailers = calls.trailers
+    var response = API.FetchResponse(partitions: answers)
+    let filled = Array(payloads.joined())
+    if isStructured, !filled.isEmpty {
+      call.reply(pieces: response.pieces(records: payloads.map { $0.compactMap(\.slice) }))
+    } else if filled.count > 1 {
+      reply(response, joining: filled)
+    } else {
+      response.batches = filled.first ?? .none
+      call.reply(response)
     }
-    let node = calls.nodeName
-    besideLoop(call.loop) { [response] in
-      Result { () throws(Refusal) in
+  }
+
+  /// Joins the batches. Otherwise, a slow caller would keep all of their files open, or all of the loop's buffers.
+  private func reply(_ response: NewswireV1.FetchResponse, joining batches: [Payload]) {
+    besideLoop(call.loop) {
+      Result { () throws(LogFailure) in
         var response = response
-        response.batches = .bytes(try joined(filled))
+        let contents = try batches.map { (payload) throws(LogFailure) in try payload.contents() }
+        response.batches = .bytes(ByteSlice(joining: contents))
         return response
       }
-    } completion: { (result: Result<API.FetchResponse, Refusal>) in
+    } completion: { [call, node = calls.nodeName] (result: Result<API.FetchResponse, LogFailure>) in
       switch result {
       case .success(let response): call.reply(response)
-      case .failure(let refusal): call.fail(Status(refusal, node: node))
+      case .failure(let failure): call.fail(Status(failure.refusal("fetch"), node: node))
       }
     }
   }
@@ -314,11 +321,4 @@ final class FetchOperation: CursorOwner {
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
     keptAlive = nil
   }
-}
-
-/// The payloads' bytes, concatenated. Blocks.
-private func joined(_ payloads: [Payload]) throws(Refusal) -> ByteSlice {
-  do throws(LogFailure) {
-    return ByteSlice(joining: try payloads.map { (payload) throws(LogFailure) in try payload.contents() })
-  } catch { throw error.refusal("fetch") }
 }

@@ -21,6 +21,8 @@ enum ConsumeStart: Sendable {
 /// A reader's options.
 struct ReadWishes: Sendable {
   let isStructured: Bool
+  /// Where plain records stand in the caller's response.
+  let recordsField: PackedRecords.Field
   /// The maximum size of one answer.
   let bytesMax: Int
   /// Stop where the partition ended when the call began.
@@ -38,8 +40,8 @@ struct ReadWishes: Sendable {
 
 /// The result of one reading step.
 enum ReadStep: Sendable {
-  /// Records, or just new offsets.
-  case answer(NewswireV1.ConsumeResponse)
+  /// Records, or just new offsets. Plain records of a replica on this broker are `packed`, not part of the response.
+  case answer(NewswireV1.ConsumeResponse, packed: PackedRecords = .none)
   /// There is nothing to read. The reader will be woken when that may have changed.
   case waiting
   /// Reading has ended with this refusal.
@@ -64,7 +66,7 @@ final class PartitionReader {
   let end: Offset?
   private var hint: BatchPlace?
   /// Decoded records that have not been requested yet, the next ones last.
-  private var prepared: [StructuredRecords] = []
+  private var prepared: [RecordsPart] = []
   private var preparedBytes = 0
   /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
   private var readIn: LeaderEpoch?
@@ -140,9 +142,7 @@ final class PartitionReader {
       position = part.nextOffset
       preparedBytes -= part.heldBytes
       partition.readAhead.note(self, holds: preparedBytes, at: partition.loop.now)
-      var answer = news()
-      answer.records = part.records
-      return completion(.answer(answer))
+      return completion(.answer(news(), packed: part.records))
     }
     readIn = partition.state.visible?.epoch
     do throws(Refusal) {
@@ -223,12 +223,12 @@ final class PartitionReader {
       return completion(.answer(answer))
     }
     if read.batches.count <= Self.quickBytesMax {
-      let parts = PartsRead.take(from: read, into: emptyParts(bytesMax), .quick)
+      let parts = PartsRead.take(from: read, into: emptyParts(for: read, bytesMax), .quick)
       if let parts = parts.present { return take(parts, bytesMax, completion) }
     }
     partition.readAhead.decodings.add { [self] done in
       guard !isCancelled else { return done() }
-      let empty = emptyParts(bytesMax)
+      let empty = emptyParts(for: read, bytesMax)
       besideLoop(partition.loop) {
         PartsRead.take(from: read, into: empty, .readAhead)
       } completion: { [self] parts in
@@ -239,8 +239,10 @@ final class PartitionReader {
     }
   }
 
-  private func emptyParts(_ bytesMax: Int) -> PartsOfRecords {
-    PartsOfRecords(from: position, bytesMax: bytesMax, room: partition.readAhead.room)
+  private func emptyParts(for read: LogRead, _ bytesMax: Int) -> PartsOfRecords {
+    PartsOfRecords(
+      from: position, for: wishes.recordsField, bytesMax: bytesMax, batchesBytes: read.batches.count,
+      room: partition.readAhead.room)
   }
 
   private func take(

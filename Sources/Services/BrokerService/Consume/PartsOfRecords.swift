@@ -5,33 +5,30 @@ internal import Model
 internal import RecordBatch
 internal import SegmentedLog
 
-/// Splits the records of batches into parts that each fit into one answer.
+/// Encodes the records of batches for callers that want plain ones, in parts that each fit into one answer.
 struct PartsOfRecords {
-  /// An upper bound for a record's overhead on the wire: offset, timestamp, tags and lengths.
-  fileprivate static let recordOverhead = 40
-  fileprivate static let headerOverhead = 12
   /// Decoding stops at this much memory. Small records and headers take many times their size in a batch.
   private static let heldBytesMax = 16 << 20
 
   let from: Offset
   /// The offset of the first record that was left out for lack of memory.
   private(set) var stoppedAt: Offset?
-  /// The memory that all parts take, and the part that is open.
-  private var heldBytes = (all: 0, open: 0)
-  private let bytesMax: Int
   /// No further batch is begun at this much memory.
   private let room: Int
-  private var parts: [StructuredRecords] = []
-  private var records: [NewswireV1.Record] = []
-  private var bytes = 0
+  private var parts: [RecordsPart] = []
+  private var partsBytes = 0
+  private var packer: RecordPacker
 
-  init(from: Offset, bytesMax: Int, room: Int = heldBytesMax) {
+  /// `batchesBytes` is the size of the batches that will be added.
+  init(from: Offset, for field: PackedRecords.Field, bytesMax: Int, batchesBytes: Int, room: Int = heldBytesMax) {
     self.from = from
-    self.bytesMax = bytesMax
     self.room = room
+    packer = RecordPacker(for: field, weightMax: bytesMax)
+    packer.expect(batchesBytes)
   }
 
-  var isFull: Bool { heldBytes.all >= room }
+  var isFull: Bool { heldBytes >= room }
+  private var heldBytes: Int { partsBytes + packer.weight }
 
   /// Adds the records of a batch. If it cannot be decompressed, none is added.
   mutating func add(_ batch: RecordBatchView, _ decompressor: @escaping Decompressor) throws(RecordBatchError) {
@@ -40,7 +37,7 @@ struct PartsOfRecords {
     try batch.forEachRecord(decompressor: decompressor) { record, block in
       let offset = record.offset(in: header)
       guard offset >= from, stoppedAt == nil else { return }
-      if heldBytes.all < Self.heldBytesMax {
+      if heldBytes < Self.heldBytesMax {
         add(record, at: offset, time: record.timestamp(in: header), in: block)
       } else {
         stoppedAt = offset
@@ -51,48 +48,43 @@ struct PartsOfRecords {
   private mutating func add(
     _ record: RecordView, at offset: Offset, time: Timestamp, in block: UnsafeRawBufferPointer
   ) {
-    func bytes(_ range: Range<Int>?) -> [UInt8]? { range.map { Array(block[$0]) } }
-    let headers = record.headers(in: block).map { header in
-      NewswireV1.Header(key: String(decoding: block[header.key], as: UTF8.self), value: bytes(header.value))
+    func bytes(_ range: Range<Int>) -> UnsafeRawBufferPointer { .init(rebasing: block[range]) }
+    let headers = record.headers(in: block).map { (key: bytes($0.key), value: $0.value.map(bytes)) }
+    packer.expect(block.count - record.headers.upperBound)
+    while !packer.append(
+      offset: offset.rawValue, timestampMs: time.rawValue, key: record.key.map(bytes), value: record.value.map(bytes),
+      headers: headers)
+    {
+      close(at: offset)
     }
-    let size =
-      Self.recordOverhead + (record.key?.count ?? 0) + (record.value?.count ?? 0) + record.headers.count
-      + headers.count * Self.headerOverhead
-    if !records.isEmpty, self.bytes + size > bytesMax { close(at: offset) }
-    self.bytes += size
-    let held = size + MemoryLayout<NewswireV1.Record>.size + headers.count * MemoryLayout<NewswireV1.Header>.size
-    heldBytes = (heldBytes.all + held, heldBytes.open + held)
-    records.append(
-      NewswireV1.Record(
-        offset: offset.rawValue, timestampMs: time.rawValue, key: bytes(record.key), value: bytes(record.value),
-        headers: headers))
   }
 
   private mutating func close(at offset: Offset) {
-    parts.append(StructuredRecords(records: records, nextOffset: offset, heldBytes: heldBytes.open))
-    records = []
-    (bytes, heldBytes.open) = (0, 0)
+    let part = RecordsPart(records: packer.finish(), nextOffset: offset)
+    parts.append(part)
+    partsBytes += part.heldBytes
   }
 
   /// Returns the parts. The last one ends at `end`.
-  mutating func finish(at end: Offset) -> [StructuredRecords] {
-    if !records.isEmpty { close(at: end) }
+  mutating func finish(at end: Offset) -> [RecordsPart] {
+    if packer.weight > 0 { close(at: end) }
     return parts
   }
 }
 
-/// Decoded records of a partition.
-struct StructuredRecords: Sendable {
-  let records: [NewswireV1.Record]
+/// The plain records of one answer.
+struct RecordsPart: Sendable {
+  let records: PackedRecords
   /// The end offset, exclusive.
   let nextOffset: Offset
-  /// About how much memory the records take.
-  let heldBytes: Int
+
+  /// About how much memory the part takes.
+  var heldBytes: Int { records.weight + 100 }
 }
 
 /// The decoded records of one read.
 struct PartsRead: Sendable {
-  let parts: [StructuredRecords]
+  let parts: [RecordsPart]
   /// Where to continue: the end of the read, or of what could be decompressed and held.
   let nextOffset: Offset
 
@@ -137,13 +129,5 @@ struct PartsRead: Sendable {
     }
     guard expected == read.nextOffset else { throw .invalidField("lastOffset", expected.rawValue - 1) }
     return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)
-  }
-}
-
-extension NewswireV1.Record {
-  /// The approximate size in bytes.
-  var roughSize: Int {
-    PartsOfRecords.recordOverhead + (key?.count ?? 0) + (value?.count ?? 0)
-      + headers.reduce(0) { $0 + PartsOfRecords.headerOverhead + $1.key.utf8.count + ($1.value?.count ?? 0) }
   }
 }

@@ -31,13 +31,6 @@ struct BatchMaker {
     bytesLeft = bytesMax
   }
 
-  /// An upper bound for a record's encoded size.
-  static func sizeMax(_ record: NewswireV1.Record) -> Int {
-    record.headers.reduce(
-      RecordBatchBuilder.sizeMax(keyBytes: record.key?.count ?? 0, valueBytes: record.value?.count ?? 0)
-    ) { $0 + 10 + $1.key.utf8.count + ($1.value?.count ?? 0) }
-  }
-
   /// Adds a record; `index` is its position in the request.
   mutating func add(_ record: NewswireV1.Record, _ index: Int) throws(Refusal) {
     guard record.timestampMs >= 0 else {
@@ -55,7 +48,7 @@ struct BatchMaker {
         "record \(index) has \(record.headers.count) headers; at most \(TopicConfiguration.headersMax) are allowed",
         field: "records")
     }
-    let size = Self.sizeMax(record)
+    let size = record.sizeMax
     if !writer.isEmpty, writer.sizeInBytes + size > fullBytes { try finish() }
     let target = target(size)
     bytesLeft -= size
@@ -128,6 +121,28 @@ extension RecordBatchWriter {
 }
 
 extension NewswireV1.Record {
+  /// The record at this place of a batch, as its producer would give it.
+  init(_ record: RecordView, of batch: RecordBatchHeader, in block: UnsafeRawBufferPointer) {
+    func bytes(_ range: Range<Int>) -> [UInt8] { Array(block[range]) }
+    self.init(
+      timestampMs: record.timestamp(in: batch).rawValue, key: record.key.map(bytes), value: record.value.map(bytes),
+      headers: record.headers(in: block).map {
+        NewswireV1.Header(key: String(decoding: block[$0.key], as: UTF8.self), value: $0.value.map(bytes))
+      })
+  }
+
+  /// An upper bound for the record's size in a batch.
+  @inline(__always)
+  var sizeMax: Int {
+    let size = RecordBatchBuilder.sizeMax(keyBytes: key?.count ?? 0, valueBytes: value?.count ?? 0)
+    return headers.isEmpty ? size : headers.reduce(size) { $0 + 10 + $1.key.utf8.count + ($1.value?.count ?? 0) }
+  }
+
   /// The record's own timestamp, or `now` if it has none.
   func timestamp(arrivingAt now: Timestamp) -> Timestamp { timestampMs == 0 ? now : Timestamp(timestampMs) }
+}
+
+extension [NewswireV1.Record] {
+  /// An upper bound for the records' size in a batch.
+  var sizeMax: Int { indices.reduce(0) { $0 + self[$1].sizeMax } }
 }

@@ -89,7 +89,7 @@ enum ProducePlan {
     guard let batches = request.batches.slice, !batches.isEmpty else {
       let isMuch =
         request.records.count > 1000
-        || configuration.codec != .none && request.records.reduce(0) { $0 + $1.roughSize } > quickBytesMax
+        || configuration.codec != .none && request.records.sizeMax > quickBytesMax
       return isMuch ? .much : .little
     }
     let isLarge = batches.count > quickBytesMax
@@ -125,15 +125,9 @@ enum ProducePlan {
         throw tooLarge("batch \(index) of the request has \(range.count) bytes", configuration)
       }
       position = range.upperBound
-      let header: RecordBatchHeader
+      var batch: (bytes: ByteSlice, header: RecordBatchHeader)
       do throws(RecordBatchError) {
-        header = try bytes[range].withUnsafeBytes { bytes throws(RecordBatchError) in
-          let batch = try RecordBatchView(bytes)
-          try batch.validate(
-            decompressor: batch.header.attributes.codec == CompressionCodec.none ? nil : allowance.open,
-            requiresKeys: configuration.cleanupPolicy.compacts)
-          return batch.header
-        }
+        batch = try validated(bytes[range], configuration, allowance)
       } catch {
         guard !allowance.isUsedUp else {
           throw Refusal(
@@ -142,19 +136,36 @@ enum ProducePlan {
         }
         throw Refusal(error.reason, "batch \(index) of the request: \(error)", field: "batches")
       }
-      try check(header, index)
-      if configuration.recompresses(header.attributes.codec) {
-        let batch = try recompressed(bytes[range], index, configuration)
-        headers.append(batch.header)
-        batches.append(batch.bytes)
-      } else {
-        headers.append(header)
-        batches.append(bytes[range])
+      try check(batch.header, index)
+      if configuration.recompresses(batch.header.attributes.codec) {
+        batch = try recompressed(batch.bytes, index, configuration)
       }
+      headers.append(batch.header)
+      batches.append(batch.bytes)
     }
     return PartitionWrite(
       partition: partition, batches: batches, headers: headers,
       recordCount: headers.reduce(0) { $0 + Int($1.recordsCount) })
+  }
+
+  /// Validates a batch. Some of Kafka's clients leave its greatest timestamp to the broker; these get a copy with it.
+  private static func validated(
+    _ bytes: ByteSlice, _ configuration: TopicConfiguration, _ allowance: UnpackAllowance
+  ) throws(RecordBatchError) -> (bytes: ByteSlice, header: RecordBatchHeader) {
+    try bytes.withUnsafeBytes { raw throws(RecordBatchError) in
+      let batch = try RecordBatchView(raw)
+      do throws(RecordBatchError) {
+        try batch.validate(
+          decompressor: batch.header.attributes.codec == CompressionCodec.none ? nil : allowance.open,
+          requiresKeys: configuration.cleanupPolicy.compacts)
+        return (bytes, batch.header)
+      } catch {
+        // This is checked last, so all else is right.
+        guard case .maxTimestampMismatch(stated: Timestamp(-1), let found) = error else { throw error }
+        let copy = ByteSlice(try batch.stating(maxTimestamp: found))
+        return (copy, try copy.withUnsafeBytes(RecordBatchHeader.init(decoding:)))
+      }
+    }
   }
 
   /// The range of the batch at `position`; nil at the end.
@@ -248,7 +259,7 @@ enum ProducePlan {
     _ records: [NewswireV1.Record], _ indexes: some Collection<Int>, isAll: Bool, to partition: PartitionIndex,
     _ configuration: TopicConfiguration, _ now: Timestamp, _ producer: ProducerStamp?, _ memory: ByteCutter
   ) throws(Refusal) -> PartitionWrite {
-    let bytesMax = indexes.reduce(0) { $0 + BatchMaker.sizeMax(records[$1]) }
+    let bytesMax = indexes.reduce(0) { $0 + records[$1].sizeMax }
     var maker = BatchMaker(configuration, producer, at: now, bytesMax: bytesMax, memory: memory)
     for index in indexes { try maker.add(records[index], index) }
     try maker.finish()

@@ -33,7 +33,7 @@ final class ProduceStream: StreamHandler {
   private let call: StreamCall<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>
   private let calls: BrokerCalls
   private let lane: BrokerLane
-  private var waiting: [NewswireV1.ProduceRequest] = []
+  private var waiting: [(request: NewswireV1.ProduceRequest, bytes: Int)] = []
   /// One slot per unanswered request, in order. The first one has the number `firstNumber`.
   private var slots: [Slot] = []
   private var firstNumber = 0
@@ -69,7 +69,7 @@ final class ProduceStream: StreamHandler {
       unorderedCount += 1
       ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane)
     } else {
-      waiting.append(request)
+      waiting.append((request, bytes))
       beginNext()
     }
     holdCaller()
@@ -88,9 +88,9 @@ final class ProduceStream: StreamHandler {
 
   private func beginNext() {
     while beginning == .nothing, !waiting.isEmpty {
-      let request = waiting.removeFirst()
+      let (request, bytes) = waiting.removeFirst()
       let number = firstNumber + slots.count
-      slots.append(.underWay(request.recordBytes))
+      slots.append(.underWay(bytes))
       beginning = .isUnderWay
       ProduceOperation.begin(request, for: .stream(self, number), calls, on: lane, window: window)
       if beginning == .isUnderWay { beginning = .waits }
@@ -158,5 +158,5 @@ final class ProduceStream: StreamHandler {
 
 extension NewswireV1.ProduceRequest {
   /// The approximate size of the records in memory.
-  fileprivate var recordBytes: Int { batches.count + records.reduce(0) { $0 + $1.roughSize } }
+  fileprivate var recordBytes: Int { batches.count + records.sizeMax }
 }

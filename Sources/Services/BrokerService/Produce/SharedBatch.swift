@@ -1,5 +1,4 @@
 internal import Bytes
-internal import Compression
 internal import Messages
 internal import Model
 internal import Observability
@@ -129,9 +128,12 @@ final class SharedBatch {
   /// Lets each call try on its own, because nothing has been written, and they may fare differently: some may be
   /// forwarded to a new leader, or fit under a limit that has just been lowered.
   private func separate(after refusal: Refusal) {
-    var parts = PartsOfRecords(from: .zero, bytesMax: .max)
-    try? bytes.withUnsafeBytes { try parts.add(RecordBatchView(startOf: $0), decompressRecords) }
-    guard let records = parts.finish(at: .zero).first?.records else { return refuse(refusal) }
+    var records: [NewswireV1.Record] = []
+    try? bytes.withUnsafeBytes { bytes in
+      let batch = try RecordBatchView(startOf: bytes)
+      try batch.forEachRecord(decompressor: nil) { records.append(NewswireV1.Record($0, of: batch.header, in: $1)) }
+    }
+    guard records.count == writer.recordsCount else { return refuse(refusal) }
     for share in shares {
       let request = NewswireV1.ProduceRequest(
         topicID: terms.topic.id, partition: place.partition.rawValue, acks: terms.acks.wire,

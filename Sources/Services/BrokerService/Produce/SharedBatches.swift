@@ -49,7 +49,7 @@ final class SharedBatches: DeferredWork {
     let bytesMax = min(Self.requestBytesMax, topic.sharedBytesMax)
     var bytes = 0
     for index in records.indices {
-      bytes += BatchMaker.sizeMax(records[index])
+      bytes += records[index].sizeMax
       guard bytes <= bytesMax, 0...now.rawValue + Self.timestampAheadMax ~= records[index].timestampMs,
         records[index].key != nil || !topic.configuration.cleanupPolicy.compacts
       else { return nil }

@@ -165,7 +165,7 @@ final class FollowerFeeder {
     do throws(LogFailure) {
       let log = fed.partition.log
       switch try log.read(
-        from: read.from, bytesMax: read.bytesMax, below: log.writtenEndOffset, hint: fed.hint, deleted: true,
+        from: read.from, bytesMax: read.bytesMax, below: log.writtenEndOffset, hint: fed.hint, by: .follower,
         check: fed.isChecked ? .none : .lookUp)
       {
       case .nothing: handle(.sent(read, bytes: 0, nextOffset: read.from))

@@ -131,5 +131,5 @@ extension RemoteSource {
 
 extension NewswireV1.ConsumeResponse {
   /// The approximate size in memory.
-  fileprivate var roughSize: Int { batches.count + records.reduce(100) { $0 + $1.roughSize } }
+  fileprivate var roughSize: Int { 100 + batches.count + records.sizeMax }
 }
