@@ -104,6 +104,24 @@ struct CompactionPlanTests {
     }
   }
 
+  @Test("a record is not merged with one that came much later, into a segment that was begun soon after it")
+  func expiryAfterPause() throws {
+    var rules = CompactionTests.configuration(segmentBytes: 1 << 20)
+    (rules.retentionAge, rules.segmentAgeMax) = (.seconds(60), .seconds(1))
+    let host = try SimulatedHost(rules)
+    for (key, pause) in [("early", 54_000), ("late", 5000)] as [(String, Int64)] {
+      try host.append(keyed([(key, "v")], timestamp: host.now.rawValue))
+      host.now = host.now.advanced(1000)
+      host.ask { log, effects in log.rollForCompaction(now: host.now, into: &effects) }
+      try host.perform()
+      try host.clean()
+      host.now = host.now.advanced(pause)
+    }
+    host.ask { log, effects in log.applyRetention(now: host.now, highWatermark: log.logEndOffset, into: &effects) }
+    try host.perform()
+    #expect(try host.readRecords().map(\.key) == ["late"])
+  }
+
   @Test("after the longest lag a log is cleaned whatever the ratio, and its active segment is closed")
   func lagMax() throws {
     let host = try log(Self.rules(lagMax: .seconds(7200), ratio: 1), segments: 10, clean: 6)

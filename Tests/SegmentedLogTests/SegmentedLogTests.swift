@@ -223,6 +223,18 @@ struct SegmentedLogTests {
     #expect(bySize.log.logStartOffset == Offset(4))
   }
 
+  @Test("records without timestamps expire although nothing more is written, and not before their time")
+  func retentionWithoutTimestamps() throws {
+    let host = try SimulatedHost(LogConfiguration(retentionAge: .seconds(10)))
+    try host.append(batch(timestamp: -1))
+    for (step, start) in [(9000, 0), (1000, 0), (10_000, 0), (1, 1)] as [(Int64, Int64)] {
+      host.now = host.now.advanced(step)
+      host.ask { log, effects in log.applyRetention(now: host.now, highWatermark: Offset(1), into: &effects) }
+      try host.perform()
+      #expect(host.log.logStartOffset == Offset(start))
+    }
+  }
+
   @Test("segments that a full disk has kept go with the next manifest that it takes, whatever that is written for")
   func retentionPutOff() throws {
     let size = batch().count

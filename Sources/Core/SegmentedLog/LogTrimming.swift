@@ -18,11 +18,28 @@ extension SegmentedLog {
   /// If all records in the active segment have expired, it is closed first so that it can be deleted too.
   public mutating func applyRetention(now: Timestamp, highWatermark: Offset, into effects: inout [LogEffect]) {
     guard state == .open else { return }
+    if isUndatedForLong(now: now) { roll(now: now, into: &effects) }
     let closedCount = expiredCount(now: now, highWatermark: highWatermark)
     guard closedCount > 0 else { return }
     if closedCount == segments.count { roll(now: now, into: &effects) }
     logStartOffset = max(logStartOffset, segments[closedCount].base)
     removeSegmentsBeforeStart(into: &effects)
+  }
+
+  /// The time from which a segment's age counts: that of its newest record, or without timestamps when it was closed.
+  /// Nil if it has none and is still active.
+  func agedFrom(segmentAt index: Int) -> Timestamp? {
+    if let newest = segments[index].newest?.timestamp, newest.rawValue >= 0 { return newest }
+    return index + 1 < segments.count ? segments[index + 1].createdAt : nil
+  }
+
+  /// True if the active segment has to be closed for its records to begin to age.
+  private func isUndatedForLong(now: Timestamp) -> Bool {
+    let active = segments.count - 1
+    guard let retention = configuration.retentionAge, end.position > 0, agedFrom(segmentAt: active) == nil else {
+      return false
+    }
+    return now.rawValue &- segments[active].createdAt.rawValue >= min(retention, configuration.rollAge).milliseconds
   }
 
   /// The number of segments to delete, counted from the oldest.
@@ -33,9 +50,7 @@ extension SegmentedLog {
       let isActive = index == segments.count - 1
       let segmentEnd = isActive ? end.offset : segments[index + 1].base
       guard segmentEnd <= highWatermark, segments[index].sizeInBytes > 0 || !isActive else { break }
-      // Without timestamps, a segment's age counts from when it was closed.
-      let newest = segments[index].newest?.timestamp ?? Timestamp(-1)
-      let age = newest.rawValue >= 0 ? newest : isActive ? now : segments[index + 1].createdAt
+      let age = agedFrom(segmentAt: index) ?? now
       let isTooOld = configuration.retentionAge.map { now.rawValue &- age.rawValue > $0.milliseconds } ?? false
       left -= segments[index].sizeInBytes
       let isTooMuch = configuration.retentionBytes.map { left >= $0 && !isActive } ?? false

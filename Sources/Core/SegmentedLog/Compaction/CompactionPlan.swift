@@ -7,6 +7,11 @@ public struct CompactionPlan: Sendable {
   struct Part: Hashable, Sendable {
     let extent: SegmentExtent
     let createdAt: Timestamp
+    /// The time from which retention counts.
+    let agedFrom: Timestamp
+
+    /// From its creation to its newest record, whichever is earlier. A merged segment covers that of all its parts.
+    var times: ClosedRange<Int64> { min(createdAt, agedFrom).rawValue...max(createdAt, agedFrom).rawValue }
   }
 
   /// The segments from the log's start on, oldest first. All are closed, old enough and below the high watermark.
@@ -54,7 +59,7 @@ public struct CompactionPlan: Sendable {
       let isFull =
         size + extent.end.position > segmentBytesMax || indexSize + indexBytes > indexBytesMax
         || extent.end.offset - parts[start].extent.base > Int64(Int32.max)
-        || parts[index].createdAt.rawValue &- parts[start].createdAt.rawValue > spanMax
+        || parts[index].times.upperBound &- parts[start].times.lowerBound > spanMax
       if isFull, index > start {
         groups.append(parts[start..<index])
         start = index
@@ -135,7 +140,9 @@ extension SegmentedLog {
     let end = target.map { min($0, debt.dirtyEnd) } ?? debt.dirtyEnd
     guard target == nil ? debt.isDue : end > cleaned.cleanedEnd else { return nil }
     let parts = segments.indices.dropLast().filter { segments[$0].base < end }.map { index in
-      CompactionPlan.Part(extent: extent(ofSegmentAt: index), createdAt: segments[index].createdAt)
+      CompactionPlan.Part(
+        extent: extent(ofSegmentAt: index), createdAt: segments[index].createdAt,
+        agedFrom: agedFrom(segmentAt: index) ?? now)
     }
     plannedCleaning = cleaned.lastCleaning + UInt32(parts.count)
     return CompactionPlan(
