@@ -105,6 +105,13 @@ private let realCodecs: [CompressionCodec] = [.gzip, .snappy, .lz4, .zstd]
     }
   }
 
+  @Test("snappy's framing is read even if its versions are in the wrong byte order")
+  func snappyVersions() throws {
+    var framed = bytes(Vectors.snappyFramed)
+    framed.replaceSubrange(8..<16, with: [1, 0, 0, 0, 1, 0, 0, 0])
+    #expect(try CompressionCodec.snappy.decompress(framed, limit: 1 << 20) == Array(Vectors.text.utf8))
+  }
+
   @Test(
     "what is written is read again, at every size and level", arguments: CompressionCodec.allCases,
     [0, 1, 100, 32_767, 32_768, 32_769, 65_536, 65_537, 1 << 20])

@@ -223,10 +223,10 @@ def test_a_stream_goes_on_after_a_request_that_is_refused(cluster, topic):
     assert [answers[n].partitions[0].base_offset for n in (1, 3)] == [0, 1]
 
 
-@pytest.mark.parametrize("codec, compress", [(0, bytes), (1, gzip.compress)])
-def test_a_batch_that_leaves_its_greatest_timestamp_to_the_broker_gets_it(cluster, topic, codec, compress):
+@pytest.mark.parametrize("codec, compress, stated", [(0, bytes, -1), (1, gzip.compress, 1_700_000_000_003), (0, bytes, 1 << 62)])
+def test_a_wrong_greatest_timestamp_of_a_batch_is_corrected(cluster, topic, codec, compress, stated):
     records = [kafka.Record(b"v", timestamp_ms=1_700_000_000_000 + late) for late in (0, 9, 3)]
-    batch = kafka.encode(records, codec=codec, compress=compress, greatest=-1)
+    batch = kafka.encode(records, codec=codec, compress=compress, greatest=stated)
     answer = cluster.broker().Produce(broker.ProduceRequest(topic=topic, partition=0, batches=batch), timeout=20)
     assert answer.partitions[0].timestamp_ms == 1_700_000_000_009
     place = broker.ListOffsetsPartition(topic=topic, partition=0, max_timestamp=True)

@@ -41,6 +41,16 @@ struct InvalidBatchTests {
     }
   }
 
+  @Test("and one whose header's name would grow too much when it is made text")
+  func growingHeader() throws {
+    for (character, isTaken) in [("a", true), ("\0", false)] {
+      var builder = RecordBatchBuilder()
+      let header = RecordHeader(key: String(repeating: character, count: 1_500_000), value: nil)
+      builder.append(key: nil, value: [0], headers: [header], timestamp: Timestamp(1000))
+      #expect(error(try builder.build())?.reason == (isTaken ? nil : .messageTooLarge))
+    }
+  }
+
   @Test("each fault has its own name")
   func faults() {
     #expect(error([]) == .truncated(have: 0, need: 61))

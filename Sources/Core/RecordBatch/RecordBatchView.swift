@@ -71,12 +71,12 @@ public struct RecordBatchView {
     var index = 0
     var start = 0
     while let record = try reader.next() {
-      guard reader.position - start <= TopicConfiguration.messageBytesLimit else {
-        throw .recordTooLarge(index: index, bytes: reader.position - start)
-      }
       guard record.headersCount <= TopicConfiguration.headersMax else {
         throw .tooManyHeaders(index: index, count: record.headersCount)
       }
+      var size = reader.position - start
+      if size > TopicConfiguration.messageBytesLimit / 3 { size += record.growthAsText(in: records) }
+      guard size <= TopicConfiguration.messageBytesLimit else { throw .recordTooLarge(index: index, bytes: size) }
       start = reader.position
       let (time, overflow) = header.baseTimestamp.rawValue.addingReportingOverflow(record.timestampDelta)
       guard !overflow else { throw .invalidRecord(index: index, .timestampOverflow) }

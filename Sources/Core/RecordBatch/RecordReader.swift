@@ -115,6 +115,11 @@ extension RecordView {
     return found
   }
 
+  /// The most that the names of the headers grow by in a plain record, where a byte that is not text becomes U+FFFD.
+  func growthAsText(in records: UnsafeRawBufferPointer) -> Int {
+    headers(in: records).reduce(0) { $0 + 2 * records[$1.key].count { $0 == 0 || $0 >= 0x80 } }
+  }
+
   /// The record's offset, in a batch that the leader has stamped.
   public func offset(in header: RecordBatchHeader) -> Offset { header.baseOffset + Int64(offsetDelta) }
 

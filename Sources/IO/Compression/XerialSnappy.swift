@@ -72,8 +72,7 @@ enum XerialSnappy {
       let rest = UnsafeRawBufferPointer(rebasing: bytes[position...])
       if rest.starts(with: magic) {
         guard rest.count >= header.count else { throw CompressionCodec.snappy.corrupt("the header is cut off") }
-        let version = UInt32(bigEndian: rest.loadUnaligned(fromByteOffset: magic.count + 4, as: UInt32.self))
-        guard version <= 1 else { throw CompressionCodec.snappy.corrupt("framing version \(version) is not known") }
+        // Its two version numbers are ignored: there is one format, and some clients write them in the wrong byte order.
         position += header.count
         continue
       }

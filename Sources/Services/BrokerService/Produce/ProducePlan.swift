@@ -148,7 +148,7 @@ enum ProducePlan {
       recordCount: headers.reduce(0) { $0 + Int($1.recordsCount) })
   }
 
-  /// Validates a batch. Some of Kafka's clients leave its greatest timestamp to the broker; these get a copy with it.
+  /// Validates a batch. Some of Kafka's clients rely on the broker to correct its greatest timestamp, which takes a copy.
   private static func validated(
     _ bytes: ByteSlice, _ configuration: TopicConfiguration, _ allowance: UnpackAllowance
   ) throws(RecordBatchError) -> (bytes: ByteSlice, header: RecordBatchHeader) {
@@ -161,7 +161,7 @@ enum ProducePlan {
         return (bytes, batch.header)
       } catch {
         // This is checked last, so all else is right.
-        guard case .maxTimestampMismatch(stated: Timestamp(-1), let found) = error else { throw error }
+        guard case .maxTimestampMismatch(_, let found) = error else { throw error }
         let copy = ByteSlice(try batch.stating(maxTimestamp: found))
         return (copy, try copy.withUnsafeBytes(RecordBatchHeader.init(decoding:)))
       }
