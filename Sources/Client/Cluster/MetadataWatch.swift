@@ -12,8 +12,6 @@ internal import Transport
 /// Belongs to the client's loop.
 final class MetadataWatch {
   private static let topicsMax = 1000
-  /// How long to collect further topics before opening a stream for them.
-  private static let gathering: Duration = .milliseconds(20)
   private static let comparisonPause: Duration = .seconds(3)
 
   private unowned let link: ClusterLink
@@ -36,10 +34,13 @@ final class MetadataWatch {
     (watched, compared) = (link.informant, link.informant)
   }
 
+  /// How long to collect further topics before opening a stream for them. That describes all of them again.
+  private var gathering: Duration { .milliseconds(20 + min(topics.count, Self.topicsMax)) }
+
   /// Adds a topic to the watch.
   func include(_ topic: String) {
     guard topics.insert(topic).inserted else { return }
-    if timer == nil { open(after: Self.gathering) }
+    if timer == nil { open(after: gathering) }
     comparisons = comparisons ?? link.loop.schedule(every: Self.comparisonPause) { [weak self] in self?.compare() }
   }
 

@@ -26,6 +26,8 @@ final class ProduceSender {
   }
 
   private static let sweepInterval: Duration = .seconds(1)
+  /// Thousands of partitions may lack a leader, and must not be gone through for each answer about the others.
+  private static let refreshPause: Duration = .milliseconds(50)
   /// How long a broker that has lost its leadership may take to answer an unnumbered request.
   private static let farewell: Duration = .seconds(1)
   /// How much longer than the broker the client waits, so that the broker's more precise error arrives first.
@@ -57,6 +59,8 @@ final class ProduceSender {
   private(set) var identity: ProducerIdentity?
   private var lingerTimer: (at: Instant, timer: LoopTimer)?
   private var sweepTimer: LoopTimer?
+  private var refreshTimer: LoopTimer?
+  private var nextRefresh = Instant(0)
   private var streams: [AsyncStream<Acknowledged>.Continuation] = []
   private var listener: Int?
   private var closer: Int?
@@ -108,6 +112,7 @@ final class ProduceSender {
     if let listener { link.unlisten(listener) }
     if let closer { link.removeCloser(closer) }
     sweepTimer?.cancel()
+    refreshTimer?.cancel()
     lingerTimer?.timer.cancel()
     for stream in streams { stream.finish() }
     streams = []
@@ -239,9 +244,7 @@ final class ProduceSender {
     if canSend {
       while failure == nil, let turn = scheduler.next(leaderOf: { leader(of: $0) }) { send(turn) }
     }
-    if scheduler.hasLeaderless {
-      for topic in Set(scheduler.leaderless.map { partition(of: $0).topic }) { link.refresh(topic) }
-    }
+    refreshLeaderless()
     if canSend || failure != nil, requests.isEmpty, !scheduler.hasLeaderless, !hasRecordsInDoubt {
       finishIdleActions()
     } else if sweepTimer == nil {
@@ -250,6 +253,20 @@ final class ProduceSender {
         self?.sweep()
       }
     }
+  }
+
+  /// Asks who leads the partitions that lack a leader: now, or when the pause since the last time is over.
+  private func refreshLeaderless() {
+    guard scheduler.hasLeaderless, refreshTimer == nil else { return }
+    guard loop.now >= nextRefresh else {
+      refreshTimer = loop.schedule(after: nextRefresh - loop.now) { [weak self] in
+        self?.refreshTimer = nil
+        self?.pump()
+      }
+      return
+    }
+    nextRefresh = loop.now + Self.refreshPause
+    for topic in Set(scheduler.leaderless.map { partition(of: $0).topic }) { link.refresh(topic) }
   }
 
   /// True if records wait until it is known whether earlier ones have been lost.
