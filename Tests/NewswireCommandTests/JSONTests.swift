@@ -21,6 +21,11 @@ struct JSONTests {
     #expect(try read(value.pretty) == value)
   }
 
+  @Test("only what must be is escaped")
+  func quoting() {
+    #expect(jsonQuoted("a\"\\\n\u{1}\u{1f}\u{7f}é…\u{2029}z") == #""a\"\\\n\u0001\u001f\u007fé…\u2029z""#)
+  }
+
   @Test("escapes and blanks are understood")
   func escapes() throws {
     #expect(

@@ -75,23 +75,47 @@ extension JSON: ExpressibleByStringLiteral, ExpressibleByArrayLiteral, Expressib
 
 /// A JSON string literal, with quotation marks.
 func jsonQuoted(_ text: String) -> String {
-  let isPlain = text.utf8.allSatisfy {
-    (0x20..<0x7f).contains($0) && $0 != UInt8(ascii: "\"") && $0 != UInt8(ascii: "\\")
-  }
-  if isPlain { return "\"\(text)\"" }
-  var result = "\""
-  for scalar in text.unicodeScalars {
-    switch scalar {
-    case "\"": result += "\\\""
-    case "\\": result += "\\\\"
-    case "\n": result += "\\n"
-    case "\r": result += "\\r"
-    case "\t": result += "\\t"
-    case "\u{2028}", "\u{2029}", ..<" ", "\u{7f}":
-      let digits = String(scalar.value, radix: 16)
-      result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-    default: result.unicodeScalars.append(scalar)
+  var bytes: [UInt8] = []
+  bytes.append(jsonQuoting: text)
+  return String(decoding: bytes, as: UTF8.self)
+}
+
+extension [UInt8] {
+  /// Appends a JSON string literal, with quotation marks.
+  mutating func append(jsonQuoting text: String) {
+    var text = text
+    append(UInt8(ascii: "\""))
+    text.withUTF8 { utf8 in
+      var (copied, index) = (0, 0)
+      while index < utf8.count {
+        guard let (escaped, count) = jsonEscape(at: index, of: utf8) else {
+          index += 1
+          continue
+        }
+        self += UnsafeBufferPointer(rebasing: utf8[copied..<index])
+        for byte in escaped.utf8 { append(byte) }
+        index += count
+        copied = index
+      }
+      self += UnsafeBufferPointer(rebasing: utf8[copied...])
     }
+    append(UInt8(ascii: "\""))
   }
-  return result + "\""
+}
+
+/// What stands in JSON for the character at `index`, and its length in `utf8`; nil if it needs no escape.
+@inline(__always)
+private func jsonEscape(at index: Int, of utf8: UnsafeBufferPointer<UInt8>) -> (String, count: Int)? {
+  switch utf8[index] {
+  case UInt8(ascii: "\""): ("\\\"", 1)
+  case UInt8(ascii: "\\"): ("\\\\", 1)
+  case UInt8(ascii: "\n"): ("\\n", 1)
+  case UInt8(ascii: "\r"): ("\\r", 1)
+  case UInt8(ascii: "\t"): ("\\t", 1)
+  case ..<0x20, 0x7f: ((utf8[index] < 0x10 ? "\\u000" : "\\u00") + String(utf8[index], radix: 16), 1)
+  // JavaScript takes these two for the ends of lines.
+  case 0xE2 where utf8[index + 1] == 0x80 && utf8[index + 2] == 0xA8: ("\\u2028", 3)
+  case 0xE2 where utf8[index + 1] == 0x80 && utf8[index + 2] == 0xA9: ("\\u2029", 3)
+  default: nil
+  }
 }

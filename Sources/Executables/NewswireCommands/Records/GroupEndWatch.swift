@@ -52,12 +52,14 @@ struct GroupEndWatch: Sendable {
 
   /// Returns once every partition has been read to its end, by this member according to `positions`, or by another one.
   func wait(_ positions: @Sendable () -> [TopicPartition: Int64]) async throws {
+    var before: [TopicPartition: Int64] = [:]
     while true {
       let own = positions()
       var open = ends.filter { own[$0.key] ?? (startsAtEnd ? -1 : 0) < $0.value }
-      if !open.isEmpty {
-        open = try await leftOpen(open)
-      }
+      // While this member is on its way to an end, there is no need to ask about the others.
+      let isReading = open.keys.contains { own[$0] != before[$0] }
+      before = own
+      if !open.isEmpty, !isReading { open = try await leftOpen(open) }
       if open.isEmpty { return }
       try await Task.sleep(for: Self.interval)
     }

@@ -34,13 +34,15 @@ struct RecordText {
       }
       if let value { bytes += value }
     case .json:
-      add("{\"topic\":\(jsonQuoted(partition.topic)),\"partition\":\(partition.partition),\"offset\":\(offset)")
-      add(",\"timestamp_ms\":\(timestamp)")
+      add("{\"topic\":", quoting: partition.topic)
+      add(",\"partition\":", Int64(partition.partition))
+      add(",\"offset\":", offset)
+      add(",\"timestamp_ms\":", timestamp)
       add("key", key)
       add("value", value)
       add(",\"headers\":[")
       for (index, header) in headers().enumerated() {
-        add("\(index > 0 ? "," : ""){\"key\":\(jsonQuoted(header.key))")
+        add(index > 0 ? ",{\"key\":" : "{\"key\":", quoting: header.key)
         if let value = header.value { value.withUnsafeBytes { add("value", $0) } } else { add("value", nil) }
         add("}")
       }
@@ -49,15 +51,30 @@ struct RecordText {
     bytes.append(10)
   }
 
-  private mutating func add(_ text: String) { bytes += text.utf8 }
+  private mutating func add(_ text: String) {
+    var text = text
+    text.withUTF8 { bytes += $0 }
+  }
+
+  private mutating func add(_ lead: String, _ number: Int64) {
+    add(lead)
+    add(String(number))
+  }
+
+  private mutating func add(_ lead: String, quoting text: String) {
+    add(lead)
+    bytes.append(jsonQuoting: text)
+  }
 
   /// Adds a member: as text if the bytes are valid UTF-8, otherwise in base64 under the name with the suffix `_base64`.
   private mutating func add(_ name: String, _ content: UnsafeRawBufferPointer?) {
-    guard let content else { return add(",\"\(name)\":null") }
+    add(",\"")
+    add(name)
+    guard let content else { return add("\":null") }
     if let text = String(validating: content, as: UTF8.self) {
-      add(",\"\(name)\":\(jsonQuoted(text))")
+      add("\":", quoting: text)
     } else {
-      add(",\"\(name)_base64\":\"\(base64(content))\"")
+      add("_base64\":\"\(base64(content))\"")
     }
   }
 }
