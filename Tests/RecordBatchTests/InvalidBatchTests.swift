@@ -43,7 +43,7 @@ struct InvalidBatchTests {
 
   @Test("and one whose header's name would grow too much when it is made text")
   func growingHeader() throws {
-    for (character, isTaken) in [("a", true), ("\0", false)] {
+    for (character, isTaken) in [("a", true), ("é", true), ("\0", false)] {
       var builder = RecordBatchBuilder()
       let header = RecordHeader(key: String(repeating: character, count: 1_500_000), value: nil)
       builder.append(key: nil, value: [0], headers: [header], timestamp: Timestamp(1000))

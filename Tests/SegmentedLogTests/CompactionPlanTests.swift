@@ -122,6 +122,22 @@ struct CompactionPlanTests {
     #expect(try host.readRecords().map(\.key) == ["late"])
   }
 
+  @Test("segments of records that were all backdated alike are merged")
+  func backdated() throws {
+    var rules = CompactionTests.configuration(segmentBytes: 1 << 20)
+    (rules.retentionAge, rules.segmentAgeMax) = (.seconds(60), .seconds(1))
+    let host = try SimulatedHost(rules)
+    host.now = host.now.advanced(30_000)
+    for key in ["a", "b", "c", "d"] {
+      try host.append(keyed([(key, "v")], timestamp: host.now.rawValue - 30_000))
+      host.now = host.now.advanced(1000)
+      host.ask { log, effects in log.rollForCompaction(now: host.now, into: &effects) }
+      try host.perform()
+    }
+    try host.clean()
+    #expect(host.log.segments.map(\.base) == [Offset(0), Offset(4)])
+  }
+
   @Test("after the longest lag a log is cleaned whatever the ratio, and its active segment is closed")
   func lagMax() throws {
     let host = try log(Self.rules(lagMax: .seconds(7200), ratio: 1), segments: 10, clean: 6)

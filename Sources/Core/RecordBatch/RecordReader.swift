@@ -117,7 +117,11 @@ extension RecordView {
 
   /// The most that the names of the headers grow by in a plain record, where a byte that is not text becomes U+FFFD.
   func growthAsText(in records: UnsafeRawBufferPointer) -> Int {
-    headers(in: records).reduce(0) { $0 + 2 * records[$1.key].count { $0 == 0 || $0 >= 0x80 } }
+    headers(in: records).reduce(0) { growth, header in
+      let name = records[header.key]
+      let isText = String(validating: name, as: UTF8.self) != nil
+      return growth + 2 * name.count { $0 == 0 || ($0 >= 0x80 && !isText) }
+    }
   }
 
   /// The record's offset, in a batch that the leader has stamped.

@@ -10,8 +10,12 @@ public struct CompactionPlan: Sendable {
     /// The time from which retention counts.
     let agedFrom: Timestamp
 
-    /// From its creation to its newest record, whichever is earlier. A merged segment covers that of all its parts.
-    var times: ClosedRange<Int64> { min(createdAt, agedFrom).rawValue...max(createdAt, agedFrom).rawValue }
+    /// Milliseconds by which this is younger than `earlier`. Records that were all backdated alike add nothing to it.
+    func distance(from earlier: Part) -> Int64 {
+      max(
+        createdAt.rawValue &- earlier.createdAt.rawValue,
+        agedFrom.rawValue &- min(earlier.createdAt, earlier.agedFrom).rawValue)
+    }
   }
 
   /// The segments from the log's start on, oldest first. All are closed, old enough and below the high watermark.
@@ -59,7 +63,7 @@ public struct CompactionPlan: Sendable {
       let isFull =
         size + extent.end.position > segmentBytesMax || indexSize + indexBytes > indexBytesMax
         || extent.end.offset - parts[start].extent.base > Int64(Int32.max)
-        || parts[index].times.upperBound &- parts[start].times.lowerBound > spanMax
+        || parts[index].distance(from: parts[start]) > spanMax
       if isFull, index > start {
         groups.append(parts[start..<index])
         start = index
