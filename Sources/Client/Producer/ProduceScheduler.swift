@@ -79,7 +79,7 @@ struct ProduceScheduler {
   var leaderless: [Slot] { orphans.sorted() }
 
   /// The requests of a partition, oldest first.
-  func requests(of slot: Slot) -> [ProduceWindow.Request] { slot < windows.count ? windows[slot].requests : [] }
+  @inline(__always) func requests(of slot: Slot) -> [ProduceWindow.Request] { slot < windows.count ? windows[slot].requests : [] }
 
   /// How many times the request has been sent.
   @inline(__always) func attempts(_ slot: Slot, _ number: ProduceWindow.Number) -> Int {
@@ -219,7 +219,7 @@ struct ProduceScheduler {
   }
 
   /// True if the partition has requests to send again.
-  func hasDue(_ slot: Slot) -> Bool { requests(of: slot).contains { $0.stage == .due } }
+  @inline(__always) func hasDue(_ slot: Slot) -> Bool { requests(of: slot).contains { $0.stage == .due } }
 
   /// Sends the partition's due requests when it is its turn.
   mutating func goOn(_ slot: Slot, leader: Int32?) { queue(slot, leader) }

@@ -52,14 +52,19 @@ public struct UUID128: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   /// The standard lowercase form, `8-4-4-4-12`.
   public var description: String {
-    func hex(_ value: UInt64, _ digits: Int) -> String {
-      let text = String(value, radix: 16)
-      return String(repeating: "0", count: digits - text.count) + text
+    String(unsafeUninitializedCapacity: 36) { text in
+      var count = 0
+      for index in 0..<32 {
+        if index == 8 || index == 12 || index == 16 || index == 20 {
+          text[count] = UInt8(ascii: "-")
+          count += 1
+        }
+        let digit = UInt8((index < 16 ? high : low) >> (60 - 4 * (index % 16)) & 0xf)
+        text[count] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
+        count += 1
+      }
+      return count
     }
-    return [
-      hex(high >> 32, 8), hex(high >> 16 & 0xffff, 4), hex(high & 0xffff, 4), hex(low >> 48, 4),
-      hex(low & 0xffff_ffff_ffff, 12),
-    ].joined(separator: "-")
   }
 
   /// Orders by bytes.

@@ -259,7 +259,7 @@ public struct Partition: Sendable {
       leadership.answerWritten(ends, configuration: configuration, into: &effects)
       leadership.advanceWatermark(log: log, configuration: configuration, into: &effects)
       leadership.answerDeletions(log, configuration, into: &effects)
-      role = .leader(leadership)
+      role = .leader(consume leadership)
     }
     tellHeld(into: &effects)
   }
@@ -328,7 +328,7 @@ public struct Partition: Sendable {
   mutating func advanceWatermark(into effects: inout [PartitionEffect]) {
     guard var leadership = takeLeadership() else { return }
     leadership.advanceWatermark(log: log, configuration: configuration, into: &effects)
-    role = .leader(leadership)
+    role = .leader(consume leadership)
   }
 
   private mutating func giveUp(_ requests: [RequestID], _ refusal: Refusal, _ effects: inout [PartitionEffect]) {

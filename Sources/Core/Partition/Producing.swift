@@ -56,7 +56,7 @@ extension Partition {
               + "remembers") : nil))
     // Records that are already in the log may already be safe enough.
     if places.isRepeated { leadership.answerWritten(log, configuration: configuration, into: &effects) }
-    role = .leader(leadership)
+    role = .leader(consume leadership)
     if places.isRepeated { advanceWatermark(into: &effects) }
   }
 

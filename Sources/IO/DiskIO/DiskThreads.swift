@@ -56,7 +56,7 @@ public final class DiskThreads: Sendable {
 
   /// The size of all batches that are not on disk yet. Call it on the loop.
   public var waitingBytes: Int {
-    folders.withLock { Array($0.values) }.reduce(0) { $0 + $1.gathering.value.backlog.bytes }
+    folders.withLock { Array($0.values) }.reduce(0) { $0 + $1.backlog.bytes }
   }
 
   /// The threads of the disk folder that contains these files. Started with its first log.

@@ -29,7 +29,7 @@ final class FolderThreads: Sendable {
     var reports: [DiskReports.Report] = []
     private var spares: [Handover] = []
     private var spareRoom = 0
-    let backlog = DiskBacklog()
+    private let backlog: DiskBacklog
     /// Logs with unsynced batches that nobody is waiting for, to be synced together.
     var unsynced: [PartitionLog] = []
     /// A moving average of the time that the thread's syncs take.
@@ -40,6 +40,8 @@ final class FolderThreads: Sendable {
     let searches = Turns(atOnce: 1)
     /// The segments whose indexes are being rebuilt.
     var rebuilding: Set<FileCache.Key> = []
+
+    init(_ backlog: DiskBacklog) { self.backlog = backlog }
 
     /// Adds an empty handover for `log` to those of this tick.
     func beginHandover(of log: PartitionLog) -> Handover {
@@ -76,12 +78,13 @@ final class FolderThreads: Sendable {
   private static let failurePauseMicroseconds: UInt32 = 5000
 
   let gathering: LoopBound<Gathering>
+  let backlog = DiskBacklog()
   private let queue = WorkQueue<Handover>()
   private let lookUps = WorkQueue<@Sendable () -> Void>()
   private let threads: [NamedThread]
 
   init(_ loop: EventLoop, progress: WriterProgress) {
-    gathering = LoopBound(Gathering(), on: loop)
+    gathering = LoopBound(Gathering(backlog), on: loop)
     let (queue, lookUps, reports) = (queue, lookUps, DiskReports(to: gathering))
     threads = [
       NamedThread("\(loop.name)-disk") {

@@ -58,9 +58,10 @@ struct LogTail {
   /// Frees the memory until the next append. Used when the log is idle and its readers have caught up.
   mutating func letGo() { chunks = [] }
 
-  /// Adds the batch that `log` has just appended at `place`, if there are readers for it.
+  /// Adds the batch that has just been appended at `place` and ends before `nextOffset`, if there are readers for it.
   mutating func append(
-    _ head: UnsafeRawBufferPointer, _ body: ByteSlice, at place: LogPosition, of log: borrowing SegmentedLog
+    _ head: UnsafeRawBufferPointer, _ body: ByteSlice, at place: LogPosition, nextOffset: Offset, layout: UInt32,
+    highWatermark: Offset
   ) {
     guard isWanted else { return }
     let count = head.count + body.count
@@ -68,13 +69,13 @@ struct LogTail {
       guard credit > 0 else { return chunks.removeAll(where: \.isForLarge) }
       credit -= min(credit, UInt16(clamping: count / Self.smallBytesMax))
     }
-    if log.layout != layout { (chunks, layout) = ([], log.layout) }
-    guard hasRoom(for: count, at: place) || addChunk(for: count, at: place, log.highWatermark) else { return }
+    if layout != self.layout { (chunks, self.layout) = ([], layout) }
+    guard hasRoom(for: count, at: place) || addChunk(for: count, at: place, highWatermark) else { return }
     var chunk = chunks[chunks.count - 1]
     let target = chunk.storage.base + chunk.count
     UnsafeMutableRawBufferPointer(start: target, count: head.count).copyMemory(from: head)
     body.copy(to: target + head.count)
-    (chunk.count, chunk.nextOffset) = (chunk.count + count, log.logEndOffset)
+    (chunk.count, chunk.nextOffset) = (chunk.count + count, nextOffset)
     chunks[chunks.count - 1] = chunk
   }
 

@@ -113,7 +113,7 @@ public final class PartitionLog {
   /// The size of the batches and manifests, in this log and others in its folder, that are not on disk yet.
   public var waitingBytes: Int { backlog.bytes }
   /// `waitingBytes`, for other threads.
-  public var backlog: DiskBacklog { threads.gathering.value.backlog }
+  public var backlog: DiskBacklog { threads.backlog }
   /// What a batch adds to `waitingBytes`. A small one takes far more memory than its own size.
   public static func waitingBytes(of batch: ByteSlice) -> Int { max(batch.count, 1 << 10) }
   /// The limit for `waitingBytes`. Further appends are refused.
@@ -179,7 +179,9 @@ public final class PartitionLog {
     precondition(header.sizeInBytes == batch.count, "an append of something that is not one batch")
     let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &effects)
     RecordBatchStamp.stamp(bytes, baseOffset: place.offset, leaderEpoch: leaderEpoch)
-    tail.append(UnsafeRawBufferPointer(bytes), body, at: place, of: log)
+    tail.append(
+      UnsafeRawBufferPointer(bytes), body, at: place, nextOffset: log.logEndOffset, layout: log.layout,
+      highWatermark: log.highWatermark)
     let counted = isCopy ? batch.count : Self.waitingBytes(of: batch)
     backlog.add(counted)
     ask(head: head, body: body)

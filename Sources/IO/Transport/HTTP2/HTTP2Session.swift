@@ -392,10 +392,11 @@ extension HTTP2Session {
     nghttp2_session_set_stream_user_data(nghttp2, id, Unmanaged.passUnretained(stream).toOpaque())
   }
 
-  func fieldReceived(
-    _ stream: HTTP2Stream, _ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer
-  ) -> Int32 {
-    if stream.fieldReceived(name, value, listBytesMax: limits.headerListBytesMax) { return 0 }
+  /// Runs for every field, so it retains nothing: the session keeps its streams, and adding a field calls no handler.
+  func fieldReceived(_ id: Int32, _ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Int32 {
+    guard let stream = unretainedStream(id) else { return 0 }
+    let bytesMax = limits.headerListBytesMax
+    if stream._withUnsafeGuaranteedRef({ $0.fieldReceived(name, value, listBytesMax: bytesMax) }) { return 0 }
     terminate(.enhanceYourCalm, "a header list of more than \(limits.headerListBytesMax * 16) bytes")
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
   }
@@ -484,11 +485,13 @@ extension HTTP2Session {
     return stream.isRequestSent ? .reset(code: code) : .unprocessed("the request was not sent")
   }
 
-  func stream(_ id: Int32) -> HTTP2Stream? {
-    if let latest, latest.id == id, id != 0 { return latest }
+  func stream(_ id: Int32) -> HTTP2Stream? { unretainedStream(id)?.takeUnretainedValue() }
+
+  private func unretainedStream(_ id: Int32) -> Unmanaged<HTTP2Stream>? {
+    if let latest, latest.id == id, id != 0 { return .passUnretained(latest) }
     guard let opaque = nghttp2_session_get_stream_user_data(nghttp2, id) else { return nil }
     latest = Unmanaged<HTTP2Stream>.fromOpaque(opaque).takeUnretainedValue()
-    return latest
+    return .fromOpaque(opaque)
   }
 
   private func headersReceived(_ frame: UnsafePointer<nghttp2_frame>, _ stream: HTTP2Stream, _ isEnd: Bool) {

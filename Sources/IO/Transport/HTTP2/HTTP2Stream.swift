@@ -250,12 +250,14 @@ final class HTTP2Stream {
 
   /// Adds a field to the header block being received. Returns false to give up the stream.
   func fieldReceived(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, listBytesMax: Int) -> Bool {
-    if incoming.listBytes + name.count + value.count + 32 > listBytesMax {
-      incoming.countOnly(nameCount: name.count, valueCount: value.count)
-      return incoming.listBytes <= listBytesMax * 16
+    Unmanaged.passUnretained(incoming)._withUnsafeGuaranteedRef { block in
+      if block.listBytes + name.count + value.count + 32 > listBytesMax {
+        block.countOnly(nameCount: name.count, valueCount: value.count)
+        return block.listBytes <= listBytesMax * 16
+      }
+      block.append(name, value)
+      return true
     }
-    incoming.append(name, value)
-    return true
   }
 
   /// Client: a header block is complete, with interim headers, final headers or trailers.

@@ -44,10 +44,10 @@ struct OutboundQueue {
     append(Item(prefix: (0, 0, 0, 0, 0), prefixCount: 0, head: bytes, payload: .none))
   }
 
-  private mutating func append(_ item: Item) {
+  private mutating func append(_ item: consuming Item) {
     hold(item.heldBytes)
-    items.append(item)
     count += item.count
+    items.append(item)
   }
 
   private mutating func hold(_ bytes: Int) {

@@ -89,10 +89,9 @@ private func installReceiving(_ made: OpaquePointer) {
     return 0
   }
   nghttp2_session_callbacks_set_on_header_callback(made) { _, frame, name, nameCount, value, valueCount, _, data in
-    session(data) { session in
-      guard let stream = session.stream(frame!.pointee.hd.stream_id) else { return 0 }
-      return session.fieldReceived(
-        stream, UnsafeRawBufferPointer(start: name, count: nameCount),
+    session(data) {
+      $0.fieldReceived(
+        frame!.pointee.hd.stream_id, UnsafeRawBufferPointer(start: name, count: nameCount),
         UnsafeRawBufferPointer(start: value, count: valueCount))
     }
   }

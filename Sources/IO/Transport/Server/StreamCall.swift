@@ -23,6 +23,8 @@ public protocol StreamHandler<Request>: AnyObject {
 public final class StreamCall<Request: Message, Response: Message> {
   /// Information about the call other than its messages.
   public let context: CallContext
+  /// The loop of the caller's connection.
+  public let loop: EventLoop
   private let call: ServerCall
   private let generation: UInt32
 
@@ -30,6 +32,7 @@ public final class StreamCall<Request: Message, Response: Message> {
     self.call = call
     generation = call.generation
     context = call.context
+    loop = call.loop
   }
 
   /// True if the underlying object still serves this call. Traps unless called on the loop.
@@ -37,9 +40,6 @@ public final class StreamCall<Request: Message, Response: Message> {
     precondition(loop.isCurrent, "calls are answered on their own loop")
     return call.generation == generation
   }
-
-  /// The loop of the caller's connection.
-  public var loop: EventLoop { context.loop }
 
   /// True once nothing more can be sent.
   public var isClosed: Bool { !isCurrent || call.isOver }

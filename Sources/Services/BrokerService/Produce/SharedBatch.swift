@@ -35,7 +35,7 @@ final class SharedBatch {
   private var writer = RecordBatchWriter()
   /// The batch, and room to spare.
   private var bytes: [UInt8] = []
-  private var response = NewswireV1.ProduceResponse(partitions: [NewswireV1.ProducedPartition()])
+  private var spareResponse = NewswireV1.ProduceResponse(partitions: [NewswireV1.ProducedPartition()])
   private var arrived = Instant(0)
   /// Its number among the lane's awaited writes; nil once its calls have been answered.
   private var waitingNumber: Int?
@@ -101,20 +101,23 @@ final class SharedBatch {
     let (calls, topic) = (terms.calls, terms.topic)
     calls.metrics.produceRequests.add(shares.count)
     calls.metrics.recordsIn.add(Int(writer.recordsCount))
+    // As a property, it would be copied for each reply.
+    var response = NewswireV1.ProduceResponse()
+    swap(&response, &spareResponse)
+    defer { swap(&response, &spareResponse) }
     (response.topic, response.topicID) = (topic.name, topic.id)
     response.partitions[0] = NewswireV1.ProducedPartition(partition: place.partition.rawValue)
     if terms.acks != .none { response.partitions[0].fill(outcome) }
     let (base, waited) = (response.partitions[0].baseOffset, lane.loop.now - arrived)
     let tellsOwnTime = terms.acks != .none && topic.configuration.timestampType == .createTime
-    for index in shares.indices {
-      let records = shares[index].records
-      response.correlationID = shares[index].correlationID
-      response.partitions[0].recordCount = Int32(records.count)
-      if terms.acks != .none { response.partitions[0].baseOffset = base + Int64(records.lowerBound) }
-      if tellsOwnTime { response.partitions[0].timestampMs = shares[index].maxTimestamp.rawValue }
+    for share in shares {
+      response.correlationID = share.correlationID
+      response.partitions[0].recordCount = Int32(share.records.count)
+      if terms.acks != .none { response.partitions[0].baseOffset = base + Int64(share.records.lowerBound) }
+      if tellsOwnTime { response.partitions[0].timestampMs = share.maxTimestamp.rawValue }
       calls.metrics.produceTime.observe(waited)
-      shares[index].call.trailers = calls.trailers
-      shares[index].call.reply(response)
+      share.call.trailers = calls.trailers
+      share.call.reply(response)
     }
   }
 
