@@ -1,7 +1,9 @@
 """Checks the output and charts of `newswire bench`. The measured values are only checked for plausibility."""
 
 import json
+import os
 import signal
+import threading
 import xml.etree.ElementTree as ElementTree
 
 from Harness.cluster import until
@@ -79,7 +81,7 @@ def test_reading_and_the_whole_way_are_measured(newswire):
 
 
 def test_a_time_limit_bounds_the_warm_up_too(newswire):
-    for words in (("produce", "--one-at-a-time"), ("calls",), ("latency",), ("end-to-end",)):
+    for words in (("produce", "--one-at-a-time"), ("calls",), ("latency",), ("end-to-end",), ("consume",)):
         assert report(newswire, *words, "--records", 10**10, "--seconds", 1)["results"][0]["seconds"] < 10
 
 
@@ -90,7 +92,7 @@ def test_records_of_other_writers_are_not_measured_and_a_topic_is_reported_as_it
     assert other.wait(20) == 0
     result = found["results"][0]
     assert result["latency_ms"]["count"] == 1000 and result["latency_ms"]["min"] > 0 and result["seconds"] > 0.9
-    assert found["settings"]["partitions"] == 2
+    assert found["settings"]["partitions"] == 2 and found["settings"]["replication_factor"] >= 1
 
 
 def test_what_would_spoil_a_measurement_is_refused_before_it(newswire, tmp_path):
@@ -100,6 +102,12 @@ def test_what_would_spoil_a_measurement_is_refused_before_it(newswire, tmp_path)
     status, _, complaint = newswire(*long, "--compare", tmp_path / "missing.json")
     assert status == 1 and "missing.json" in complaint
     assert newswire("bench", "end-to-end", "--producers", 64)[0] == 2
+    for words, reason in ((("consume", "--rate", 10), "full speed"), (("limit", "--rate", 10), "--only answered"),
+                          (("limit", "--warm-memory", "1000GB"), "lower --warm-memory")):
+        status, _, complaint = newswire("bench", *words)
+        assert status == 2 and reason in complaint
+    status, _, complaint = newswire("bench", "limit", "--bytes", "1MiB", "--data", tmp_path / "missing")
+    assert status == 1 and "missing" in complaint
 
 
 def test_a_rate_and_waiting_contradict_each_other(newswire):
@@ -126,7 +134,7 @@ def test_the_limit_is_measured_for_both_sizes_with_and_without_syncs(newswire, t
 def test_the_limit_of_a_latency_is_a_synced_round_trip(newswire, tmp_path):
     words = ("limit", "--only", "answered", "--bytes", "1MiB", "--batch-bytes", "4KiB", "--data", tmp_path)
     result = report(newswire, *words)["results"][0]
-    assert result["records"] == result["latency_ms"]["count"] == 256
+    assert result["records"] == result["latency_as_seen_ms"]["count"] == 256 <= result["latency_ms"]["count"]
     # No disk keeps this pace, so each round trip stands for many batches.
     result = report(newswire, *words, "--rate", 1_000_000)["results"][0]
     assert result["records"] == 256 < result["latency_ms"]["count"]
@@ -145,6 +153,10 @@ def test_two_reports_are_compared(newswire, tmp_path):
     assert "The settings differ: under_way was 1 and is 256." in output
     compared = report(newswire, "calls", "--records", 500, "--call", "empty", "--compare", file)["compared"]
     assert {"measured": "empty call", "figure": "records/s"}.items() <= compared[0].items()
+    pipe = tmp_path / "pipe"
+    os.mkfifo(pipe)
+    threading.Thread(target=pipe.write_text, args=(json.dumps(before),), daemon=True).start()
+    assert report(newswire, "calls", "--records", 500, "--call", "empty", "--compare", pipe, seconds=20)["compared"]
     file.write_text("[1, 2")
     status, _, complaint = newswire("bench", "calls", "--records", 500, "--call", "empty", "--compare", file)
     assert status == 1 and "is not a report of newswire bench" in complaint

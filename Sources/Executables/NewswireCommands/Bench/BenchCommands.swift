@@ -31,12 +31,12 @@ enum BenchCommands {
   ) -> Command.Action {
     inCluster { client, arguments in
       var options = try BenchOptions(arguments, table)
-      try BenchReport.check(arguments)
+      let earlier = try BenchReport.earlier(arguments)
       await options.learnTopic(from: client)
       let configuration = try ConnectionOptions.configuration(arguments)
       let machine = Machine.current()
       let results = try await body(client, configuration, options)
-      try BenchReport(results, options.settings, on: machine, arguments).show(arguments)
+      try BenchReport(results, options.settings, on: machine, arguments).show(arguments, beside: earlier)
     }
   }
 
@@ -106,10 +106,12 @@ enum BenchCommands {
   private static let consumeTable = BenchOptions.Table(records: "1000000")
   private static let consume = Command(
     "consume", summary: "measure reading",
-    details: "Reads --records records from the beginning of the topic; missing ones are written first.",
+    details: "Reads --records records from the beginning of the topic; missing ones are written first, for at most "
+      + "--seconds.",
     options: consumeTable.all, examples: [.init("read many records", "newswire bench consume --records 2000000")],
     action: action(consumeTable) { client, configuration, options in
-      try await options.withTopic(client) { topic in
+      guard options.rate == nil else { throw UsageError("reading is measured at full speed; drop --rate") }
+      return try await options.withTopic(client) { topic in
         [try await measureConsume(client, configuration, options, topic)]
       }
     })
@@ -144,7 +146,7 @@ enum BenchCommands {
     guard missing > 0 else { return }
     let load = try Load(configuration, options, topic, Recorder())
     do {
-      try await load.run(missing)
+      try await load.run(missing, until: options.end)
     } catch {
       await load.close()
       throw error

@@ -43,7 +43,7 @@ struct BenchOptions: Sendable {
 
   let topic: String?
   private(set) var partitions: Int32
-  let replicationFactor: Int32?
+  private(set) var replicationFactor: Int32?
   let records: Int64
   let recordBytes: Int
   let producers: Int
@@ -124,9 +124,10 @@ struct BenchOptions: Sendable {
         : given.map { .init(name: "broker \($0)", process: $0, isBroker: true) })
   }
 
-  /// Takes over the number of partitions of a topic that exists already.
+  /// Takes over the numbers of partitions and replicas of a topic that exists already.
   mutating func learnTopic(from client: NewswireClient) async {
-    if let topic, let known = try? await BenchTopic(topic, client) { partitions = known.partitions }
+    guard let topic, let known = try? await client.admin.describeTopics([topic]).first else { return }
+    (partitions, replicationFactor) = (Int32(known.partitions.count), known.replicationFactor)
   }
 
   private static func load(_ arguments: Arguments, rate: Int) throws -> LoadKind {
@@ -189,13 +190,15 @@ struct BenchOptions: Sendable {
     let name = "bench-\(String(random.next(), radix: 36))"
     try await client.admin.createTopic(name, partitions: partitions, replicationFactor: replicationFactor)
     @Sendable func leave() async {
-      try? await client.admin.deleteTopic(name)
+      do { try await client.admin.deleteTopic(name) } catch {
+        if !interruption.isInterrupted { StandardStreams.warn("the topic \(name) could not be deleted: \(error)") }
+      }
       if interruption.isInterrupted { _exit(Interruption.status) }
     }
     interruption.onInterruption { Task(executorPreference: client.executor) { await leave() } }
     do {
       let results = try await body(BenchTopic(name, client))
-      try await client.admin.deleteTopic(name)
+      await leave()
       return results
     } catch {
       await leave()

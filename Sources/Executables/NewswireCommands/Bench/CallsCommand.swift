@@ -30,7 +30,7 @@ enum CallsCommand {
     ],
     action: inCluster { client, arguments in
       var chosen = try BenchOptions(arguments, table)
-      try BenchReport.check(arguments)
+      let earlier = try BenchReport.earlier(arguments)
       await chosen.learnTopic(from: client)
       let options = chosen
       let machine = Machine.current()
@@ -63,7 +63,7 @@ enum CallsCommand {
           .init(name: "call", value: .string(arguments.value(kind).rawValue)),
           .init(name: "under_way", value: JSON(underWay)),
         ]
-      try BenchReport(results, settings, on: machine, arguments).show(arguments)
+      try BenchReport(results, settings, on: machine, arguments).show(arguments, beside: earlier)
     })
 
   private static func measure(

@@ -14,7 +14,7 @@ enum LimitCommand {
   private static let warmMemory = CommandOption(
     "warm-memory", .size(0...(1 << 40)),
     help: "memory to touch and release before each measurement, as first use is slow on virtual machines; default: "
-      + "twice --bytes")
+      + "twice --bytes, at most half of what is available")
 
   /// The kinds of measurements.
   private enum Kind: String, CaseIterable, Sendable {
@@ -51,35 +51,39 @@ enum LimitCommand {
         "newswire bench limit --only answered --batch-bytes 1KiB --bytes 8MiB --rate 1000"),
     ]
   ) { arguments in
-    try BenchReport.check(arguments)
+    let earlier = try BenchReport.earlier(arguments)
     let machine = Machine.current()
     let (certificate, key) = try ConnectionOptions.ownCertificate(arguments)
     let bytes = arguments.value(size)
-    let warm = arguments[warmMemory] ?? 2 * bytes
-    let file = "\(arguments[folder] ?? ".")/bench-limit.tmp"
+    let warm = arguments[warmMemory] ?? min(2 * bytes, MemoryWarmer.availableBytes / 2)
     let chosen = arguments.all(kinds)
+    guard chosen.contains(.answered) || arguments[rate] == nil && arguments[BenchReport.pictureOption] == nil else {
+      throw UsageError("--rate and --picture are about latencies; add --only answered")
+    }
     let batches = arguments.all(batchBytes)
     var results: [BenchResult] = []
     for kind in chosen.isEmpty ? [.synced, .unsynced, .consumed] : chosen {
       let work: TLSPipe.Work =
         switch kind {
-        case .synced, .unsynced: .append(file, syncs: kind == .synced)
-        case .answered: .answer(file, rate: arguments[rate].map { Double($0) })
-        case .consumed: .read(file)
+        case .synced, .unsynced: .append(syncs: kind == .synced)
+        case .answered: .answer(rate: arguments[rate].map { Double($0) })
+        case .consumed: .read
         }
       for batch in batches.isEmpty ? [128 << 10, 1 << 20] : batches {
         try MemoryWarmer.warm(warm)
         let total = max(1, bytes / batch) * batch
-        let pipe = TLSPipe(certificate: certificate, key: key, batchBytes: batch, totalBytes: total, work: work)
+        let pipe = TLSPipe(
+          certificate: certificate, key: key, folder: arguments[folder] ?? ".", batchBytes: batch, totalBytes: total,
+          work: work)
         results.append(try await measure(kind, pipe))
       }
     }
     let settings: [JSON.Member] = [
       .init(name: "bytes", value: JSON(bytes)), .init(name: "cipher", value: .string(TLSPipeSession.cipherSuite)),
-      .init(name: "warm_memory", value: JSON(warm)),
+      .init(name: "warm_memory", value: JSON(warm)), .init(name: "rate", value: JSON(arguments[rate])),
     ]
     do {
-      try BenchReport(results, settings, on: machine, arguments).show(arguments)
+      try BenchReport(results, settings, on: machine, arguments).show(arguments, beside: earlier)
     } catch is StandardStreams.ReaderGone {}
     return 0
   }
@@ -98,10 +102,10 @@ enum LimitCommand {
       settings: [
         .init(name: "kind", value: .string(kind.rawValue)), .init(name: "batch_bytes", value: JSON(batch)),
       ])
-    if case .answer(_, let rate) = pipe.work {
+    if case .answer(let rate) = pipe.work {
       result.latencyOf = "a batch, from when it was \(rate == nil ? "sent" : "due") until it is synced and answered"
       result.timeline = pipe.recorder.timeline
-      result.correction = rate == nil ? .none : .dueTime
+      result.correction = rate == nil ? .closedLoop(pipe.recorder.timeline.latency) : .dueTime
     }
     return result
   }

@@ -10,20 +10,14 @@ internal import Runtime
 struct TLSPipe: Sendable {
   /// The work at the two ends of the pipe.
   enum Work: Sendable {
-    /// Appends received data to this file, as a broker does for a producer, optionally with a sync after each batch.
+    /// Appends received data to a file, as a broker does for a producer, optionally with a sync after each batch.
     /// The data sent comes from memory.
-    case append(String, syncs: Bool)
+    case append(syncs: Bool)
     /// Appends and syncs, and answers each batch before the next one is sent. With a `rate` in batches per second, one
     /// round trip stands for all that are due by then, as in a group commit.
-    case answer(String, rate: Double?)
-    /// Sends data read repeatedly from this file, as a broker does for a consumer. Received data is discarded.
-    case read(String)
-
-    var file: String {
-      switch self {
-      case .append(let path, _), .answer(let path, _), .read(let path): path
-      }
-    }
+    case answer(rate: Double?)
+    /// Sends data read repeatedly from a file, as a broker does for a consumer. Received data is discarded.
+    case read
   }
 
   /// Elapsed time, and the processor time of both threads, in seconds.
@@ -35,6 +29,8 @@ struct TLSPipe: Sendable {
 
   let certificate: String
   let key: String
+  /// Where the file is.
+  let folder: String
   let batchBytes: Int
   let totalBytes: Int
   let work: Work
@@ -44,26 +40,26 @@ struct TLSPipe: Sendable {
   private static let sourceBytes = 256 << 20
 
   func run() async throws -> Cost {
+    let file = try createFile()
+    defer { close(file) }
+    if case .read = work { try fill(file) }
     let (listener, port) = try listen()
-    let source = try source()
-    defer {
-      close(listener)
-      unlink(work.file)
-    }
+    defer { close(listener) }
     let receiving = try EventLoop(name: "receiver")
     let sending = try EventLoop(name: "sender")
     for loop in [receiving, sending] { loop.start() }
     defer { for loop in [receiving, sending] { loop.stop() } }
     let began = monotonicNow()
-    async let received = LoopBound((), on: receiving).run { _ in try receive(listener) }
-    async let sent = LoopBound((), on: sending).run { _ in try send(port, from: source) }
-    let (sender, receiver) = try await (sent, received)
+    async let received = LoopBound((), on: receiving).run { _ in try receive(listener, to: file) }
+    async let sent = LoopBound((), on: sending).run { _ in try send(port, from: file) }
+    // If the receiver fails, for instance on a full disk, the sender only learns that the connection broke.
+    let (receiver, sender) = try await (received, sent)
     return Cost(seconds: (monotonicNow() - began).seconds, sender: sender, receiver: receiver)
   }
 
   // MARK: The two ends; each answers with its thread's processor time
 
-  private func receive(_ listener: Int32) throws -> Double {
+  private func receive(_ listener: Int32, to file: Int32) throws -> Double {
     let socket = accept(listener, nil, nil)
     guard socket >= 0 else { throw CommandError.system("cannot accept a connection") }
     defer { close(socket) }
@@ -71,11 +67,10 @@ struct TLSPipe: Sendable {
     session.readAhead()
     let (output, syncs, answers): (Int32?, Bool, Bool) =
       switch work {
-      case .append(let path, let syncs): (try create(path), syncs, false)
-      case .answer(let path, _): (try create(path), true, true)
+      case .append(let syncs): (file, syncs, false)
+      case .answer: (file, true, true)
       case .read: (nil, false, false)
       }
-    defer { if let output { close(output) } }
     try session.finish(SSL_accept(session.ssl), "accept")
     let began = threadTime()
     let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: batchBytes, alignment: 4096)
@@ -92,8 +87,7 @@ struct TLSPipe: Sendable {
     return threadTime() - began
   }
 
-  private func send(_ port: UInt16, from source: Int32?) throws -> Double {
-    defer { if let source { close(source) } }
+  private func send(_ port: UInt16, from file: Int32) throws -> Double {
     var address = loopback(port)
     let socket = newswire_tcp_socket(&address, 0)
     defer { close(socket) }
@@ -110,10 +104,10 @@ struct TLSPipe: Sendable {
     let batch = UnsafeMutableRawBufferPointer.allocate(byteCount: batchBytes, alignment: 4096)
     defer { batch.deallocate() }
     batch.copyBytes(from: Values(count: batchBytes)[0])
-    if case .answer(_, let rate) = work {
-      try exchange(UnsafeRawBufferPointer(batch), over: session, rate: rate)
-    } else {
-      try stream(batch, from: source, over: session)
+    switch work {
+    case .answer(let rate): try exchange(UnsafeRawBufferPointer(batch), over: session, rate: rate)
+    case .append: try stream(batch, from: nil, over: session)
+    case .read: try stream(batch, from: file, over: session)
     }
     try session.awaitAnswer()
     return threadTime() - began
@@ -175,18 +169,17 @@ struct TLSPipe: Sendable {
     return address
   }
 
-  /// Creates the file to send; nil if nothing is read from disk.
-  private func source() throws -> Int32? {
-    guard case .read(let path) = work else { return nil }
-    let descriptor = try create(path)
+  private func fill(_ file: Int32) throws {
     let values = Values(count: 1 << 20)
-    for number in 0..<Self.sourceBytes >> 20 { try StandardStreams.write(values[Int64(number)], to: descriptor) }
-    return descriptor
+    for number in 0..<Self.sourceBytes >> 20 { try StandardStreams.write(values[Int64(number)], to: file) }
   }
 
-  private func create(_ path: String) throws -> Int32 {
+  /// Creates a file without a name, so that nothing is left however the process ends.
+  private func createFile() throws -> Int32 {
+    let path = "\(folder)/bench-limit-\(getpid()).tmp"
     let descriptor = open(path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { throw CommandError.system("cannot write \(path)") }
+    unlink(path)
     return descriptor
   }
 

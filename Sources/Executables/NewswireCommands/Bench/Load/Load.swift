@@ -62,7 +62,7 @@ final class Load: Sendable {
   }
 
   /// Writes up to `records` records before `end`, and waits until all are acknowledged.
-  func run(_ records: Int64, until end: Instant = Instant(.max)) async throws {
+  func run(_ records: Int64, until end: Instant) async throws {
     if case .paced(let rate) = kind { try await handOver(records, rate: rate, until: end) }
     try await withThrowingTaskGroup(of: Void.self) { [kind] group in
       let count = Int64(workers.count)
@@ -146,8 +146,9 @@ private final class ProducerAtWork: Sendable {
 
   /// Sends records as fast as the producer accepts them.
   func run(_ records: Int64, until end: Instant) async throws {
+    let perClockReading = Int64(max(1, min(256, (256 << 10) / values[0].count)))
     for number in 0..<records {
-      if number % 256 == 0, monotonicNow() > end { break }
+      if number % perClockReading == 0, monotonicNow() > end { break }
       let value = values[number]
       if try producer.tryEnqueue(topic: topic.name, value: value) { continue }
       try await producer.enqueue(ProducerRecord(topic: topic.name, key: [UInt8]?.none, value: Array(value)))

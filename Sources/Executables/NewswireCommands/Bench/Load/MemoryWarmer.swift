@@ -10,8 +10,17 @@ enum MemoryWarmer {
     "warm-memory", .size(0...(1 << 40)), default: "0",
     help: "memory to touch and release first, as first use is slow on virtual machines")
 
+  /// How many bytes the kernel could give without swapping.
+  static var availableBytes: Int {
+    let line = SystemText.read("/proc/meminfo")?.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }
+    return line?.split(separator: " ").dropFirst().first.flatMap { Int($0) }.map { $0 << 10 } ?? .max
+  }
+
   static func warm(_ bytes: Int) throws {
     guard bytes > 0 else { return }
+    guard bytes <= availableBytes else {
+      throw UsageError("only \(availableBytes / 1_000_000) MB of memory are available; lower --warm-memory")
+    }
     guard
       let memory = mmap(nil, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), memory != MAP_FAILED
     else { throw CommandError.system("cannot allocate \(bytes) bytes of memory to warm up") }

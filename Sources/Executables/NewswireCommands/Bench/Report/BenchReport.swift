@@ -33,17 +33,14 @@ struct BenchReport: Sendable {
     return .object(members)
   }
 
-  /// Refuses a file that cannot be compared with, before time is spent on the measurement.
-  static func check(_ arguments: Arguments) throws {
-    if let path = arguments[compareOption] { _ = try Comparison.read(path) }
+  /// The report to compare with, if any. Read it first, so that no measurement is wasted on a bad file.
+  static func earlier(_ arguments: Arguments) throws -> Comparison.Earlier? {
+    try arguments[compareOption].map(Comparison.read)
   }
 
   /// Prints the report in the requested format, and writes the chart if requested.
-  func show(_ arguments: Arguments) throws {
-    let comparison = try arguments[Self.compareOption].map { path in
-      let (before, results) = try Comparison.read(path)
-      return Comparison(self, before, results)
-    }
+  func show(_ arguments: Arguments, beside earlier: Comparison.Earlier?) throws {
+    let comparison = earlier.map { Comparison(self, $0.report, $0.results) }
     let latencies = BenchResult.latencyTable(results).map { "\n\($0.text)" } ?? ""
     try arguments.show(
       text: BenchResult.table(results).text + latencies + (comparison.map { "\n\($0.text)" } ?? ""),

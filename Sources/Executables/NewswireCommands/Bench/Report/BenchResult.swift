@@ -118,7 +118,9 @@ struct BenchResult: Sendable {
           .init(name: "second", value: JSON(Double(place) * width)),
           .init(name: "records_per_second", value: JSON(Double(interval.records) / timeline.seconds(of: place))),
           .init(name: "megabytes_per_second", value: JSON(Double(interval.bytes) / timeline.seconds(of: place) / 1e6)),
-        ] + (interval.latency.count > 0 ? [.init(name: "latency_ms", value: interval.latency.json)] : []))
+        ]
+          + (interval.latency.count > 0
+            ? [.init(name: "latency_ms", value: correction.applied(to: interval.latency).json)] : []))
     }
     members.append(.init(name: "over_time", value: .array(intervals)))
     return members

@@ -52,8 +52,11 @@ struct Comparison: Sendable {
   /// Settings that differ between the two reports, which makes the comparison less meaningful.
   let differences: [String]
 
+  /// A saved report, and its list of results.
+  typealias Earlier = (report: JSON, results: [JSON])
+
   /// Reads an earlier report.
-  static func read(_ path: String) throws -> (report: JSON, results: [JSON]) {
+  static func read(_ path: String) throws -> Earlier {
     guard let bytes = SystemText.bytes(path, max: 64 << 20) else { throw CommandError.system("cannot read \(path)") }
     let before: JSON
     do {
