@@ -20,9 +20,9 @@ struct StickyPartitionerTests {
     partitioner.update(available: [2, 5, 7])
     var before: Int32?
     for _ in 0..<100 {
-      let chosen = try #require(partitioner.partition(forBytes: 40, batchBytes: 100, using: &numbers))
+      let chosen = try #require(partitioner.partition(forBytes: 30, batchBytes: 100, using: &numbers))
       #expect(chosen != before)
-      for _ in 0..<2 { #expect(partitioner.partition(forBytes: 40, batchBytes: 100, using: &numbers) == chosen) }
+      for _ in 0..<2 { #expect(partitioner.partition(forBytes: 30, batchBytes: 100, using: &numbers) == chosen) }
       before = chosen
     }
   }
@@ -46,7 +46,7 @@ struct StickyPartitionerTests {
     partitioner.update(available: [5])
     #expect(partitioner.partition(forBytes: 1, batchBytes: 2, using: &numbers) == 5)
     partitioner.update(available: [2, 3, 5, 7])
-    #expect((0..<5).map { _ in partitioner.partition(forBytes: 2, batchBytes: 2, using: &numbers) } == [5, 7, 2, 3, 5])
+    #expect((0..<5).map { _ in partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers) } == [5, 7, 2, 3, 5])
   }
 
   @Test("the only partition gets everything, and none is chosen where there is none")

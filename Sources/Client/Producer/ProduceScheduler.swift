@@ -79,7 +79,9 @@ struct ProduceScheduler {
   var leaderless: [Slot] { orphans.sorted() }
 
   /// The requests of a partition, oldest first.
-  @inline(__always) func requests(of slot: Slot) -> [ProduceWindow.Request] { slot < windows.count ? windows[slot].requests : [] }
+  @inline(__always) func requests(of slot: Slot) -> [ProduceWindow.Request] {
+    slot < windows.count ? windows[slot].requests : []
+  }
 
   /// How many times the request has been sent.
   @inline(__always) func attempts(_ slot: Slot, _ number: ProduceWindow.Number) -> Int {

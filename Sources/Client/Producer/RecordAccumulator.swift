@@ -151,14 +151,16 @@ struct RecordAccumulator {
   }
 
   private mutating func choose(
-    _ partition: Int32?, _ key: UnsafeRawBufferPointer?, _ bytes: Int, topic: Int,
+    _ partition: Int32?, _ key: UnsafeRawBufferPointer?, _ sizeMax: Int, topic: Int,
     using generator: inout some RandomNumberGenerator
   ) -> Int32? {
     if let partition { return partition }
     let count = topics[topic].partitionCount
     if let key, count > 0 { return Model.partition(forKey: key, partitionCount: Int32(count)).rawValue }
+    // A record's numbers take at most 12 of the 36 bytes that they could, unless its batch is very large or very old.
     return topics[topic].sticky.partition(
-      forBytes: bytes, batchBytes: topics[topic].limits.batchBytes, using: &generator)
+      forBytes: sizeMax - 24, batchBytes: topics[topic].limits.batchBytes - RecordBatchHeader.byteCount,
+      using: &generator)
   }
 
   /// Tracks a batch that was opened or sealed. Returns true if the sender must be woken.

@@ -16,11 +16,11 @@ struct StickyPartitioner {
     self.available = available
   }
 
-  /// The partition for a record of `bytes`; nil if there are no partitions.
+  /// The partition for a record of `bytes`, where a batch has room for `batchBytes` of them; nil if there are no partitions.
   mutating func partition(
     forBytes bytes: Int, batchBytes: Int, using generator: inout some RandomNumberGenerator
   ) -> Int32? {
-    if let current, bytesLeft > 0 {
+    if let current, bytesLeft >= bytes {
       bytesLeft -= bytes
       return available[current]
     }

@@ -199,6 +199,22 @@ struct RecordAccumulatorTests {
     #expect(Set(slots).count > 1)
   }
 
+  @Test(
+    "a partition's turn makes one batch, with nothing left over for a second", arguments: [16, 100, 1000, 1024, 5430])
+  func stickyBatches(bytes: Int) throws {
+    let rig = Rig { ($0.batchBytes, $0.requestBytes) = (16 << 10, 1 << 20) }
+    let value = String(repeating: "v", count: bytes)
+    var slots: [Slot] = []
+    while Set(slots).count < 2 {
+      guard case .appended(let slot, _, _) = rig.append(value, partition: nil) else { throw CancellationError() }
+      slots.append(slot)
+    }
+    _ = rig.accumulator.collect(now: rig.now, isFlushing: true, isIdle: true)
+    let run = rig.accumulator.take(slots[0])
+    #expect(run?.batches.count == 1 && run?.recordsCount == slots.count - 1)
+    #expect((slots.count * (bytes + 12)) > (16 << 10) - RecordBatchHeader.byteCount)
+  }
+
   @Test("partitions without a leader get no records that may go elsewhere")
   func availability() {
     let rig = Rig()
