@@ -33,7 +33,7 @@ struct LeaderTests {
     _ = bench.handle(.logAdvanced(ends(10, 10, 10)))
     _ = bench.lead(isr: [1, 2, 3], replicas: 3)
     let cases: [(end: Int64, lastEpoch: Int32, epoch: Int32, cut: Int64)] = [
-      (12, 3, 3, 10), (6, 2, 1, 4), (7, 1, 1, 4), (11, 4, 3, 10),
+      (12, 3, 3, 10), (6, 2, 1, 4), (7, 1, 1, 4), (11, 4, 3, 10), (3, 3, 1, 4), (4, 3, 1, 4),
     ]
     for (end, lastEpoch, epoch, cut) in cases {
       #expect(

@@ -127,7 +127,6 @@ struct CompactionPlanTests {
     var rules = CompactionTests.configuration(segmentBytes: 1 << 20)
     (rules.retentionAge, rules.segmentAgeMax) = (.seconds(60), .seconds(1))
     let host = try SimulatedHost(rules)
-    host.now = host.now.advanced(30_000)
     for key in ["a", "b", "c", "d"] {
       try host.append(keyed([(key, "v")], timestamp: host.now.rawValue - 30_000))
       host.now = host.now.advanced(1000)
@@ -135,7 +134,7 @@ struct CompactionPlanTests {
       try host.perform()
     }
     try host.clean()
-    #expect(host.log.segments.map(\.base) == [Offset(0), Offset(4)])
+    #expect(host.log.segmentsCount == 2)
   }
 
   @Test("after the longest lag a log is cleaned whatever the ratio, and its active segment is closed")

@@ -264,6 +264,27 @@ struct DamageTests {
     #expect(point.newest == TimestampedOffset(timestamp: Timestamp(14), offset: Offset(14)))
   }
 
+  @Test("no flipped bit in a time index hides records, although timestamps repeat and go back")
+  func flippedTimeAmongDisorder() throws {
+    let times: [Int64] = [10, 20, 30, 40, 100, 200, 100, 300, 100, 200, 400, 300]
+    let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
+    for time in times { try host.append(batch(1, bytes: 100, timestamp: time)) }
+    host.ask { log, effects in log.close(into: &effects) }
+    try host.perform()
+    let name = LogFile.timeIndex(SegmentID(Offset(0))).name
+    for bit in 0..<host.disk.files[name]!.current.count * 8 {
+      host.disk.files[name]!.current[bit / 8] ^= 1 << (bit % 8)
+      defer { host.disk.files[name]!.current[bit / 8] ^= 1 << (bit % 8) }
+      for wanted: Int64 in [35, 150, 250, 350] {
+        let lookUp = host.log.timeLookUp(Timestamp(wanted), below: host.log.logEndOffset)
+        let found = try lookUp?.perform(on: host.disk, decompressor: nil)
+        #expect(found?.offset == times.firstIndex { $0 >= wanted }.map { Offset(Int64($0)) }, "bit \(bit)")
+      }
+      let point = try host.log.cutLookUp(to: Offset(10)).perform(on: host.disk)
+      #expect(point.newest == TimestampedOffset(timestamp: Timestamp(300), offset: Offset(7)), "bit \(bit)")
+    }
+  }
+
   @Test("missing index files are made anew")
   func missingIndexes() throws {
     let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 500))

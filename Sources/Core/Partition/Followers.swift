@@ -67,6 +67,12 @@ extension Partition {
     guard own.epoch == lastEpoch, position.logEndOffset <= own.endOffset else {
       return .diverged(epoch: own.epoch, endOffset: own.endOffset, acknowledged: acknowledged)
     }
+    // The follower's last batch may claim an epoch that began only after it: no checksum covers that number.
+    if let earlier = epochs.epoch(at: position.logEndOffset - 1), earlier < lastEpoch,
+      let own = epochs.end(of: earlier, logEndOffset: log.logEndOffset)
+    {
+      return .diverged(epoch: earlier, endOffset: own.endOffset, acknowledged: acknowledged)
+    }
     return agreed
   }
 

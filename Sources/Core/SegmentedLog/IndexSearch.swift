@@ -42,14 +42,25 @@ struct IndexSearch<Storage: LogStorage> {
     return LogPosition(offset: header.baseOffset, segment: segment.id, position: Int(best.position))
   }
 
-  /// Returns the last indexed batch before which all records are older than `timestamp`.
-  ///
-  /// Nil if there is no such entry, or if its batch does not have the indexed timestamp.
+  /// Returns an indexed batch before which all records are older than `timestamp`; nil if there is none.
   mutating func start(
     for timestamp: Timestamp, scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> LogPosition? {
-    guard let entry = try lastEntry(before: timestamp) else { return nil }
+    guard let entry = try witnessedEntry(among: timeEntriesCount(before: timestamp)) else { return nil }
     return try start(of: entry, scanner: &scanner)
+  }
+
+  /// The last but one of the first `count` time entries, if it comes before the last.
+  ///
+  /// The batches cannot confirm the last one: a flipped offset may name a later batch with the same timestamp, and so
+  /// pass over newer records. Of two entries in the right order, one is intact, and that vouches for the earlier one.
+  mutating func witnessedEntry(among count: Int) throws(LogFailure) -> TimestampedOffset? {
+    guard count > 1, let entry = try timeEntry(count - 2), let witness = try timeEntry(count - 1) else { return nil }
+    guard entry.offset < witness.offset, entry.timestamp < witness.timestamp else {
+      foundFault = true
+      return nil
+    }
+    return entry
   }
 
   /// Returns the batch that a time entry names; nil if it does not have that timestamp.
@@ -68,31 +79,25 @@ struct IndexSearch<Storage: LogStorage> {
     return nil
   }
 
-  private mutating func lastEntry(before timestamp: Timestamp) throws(LogFailure) -> TimestampedOffset? {
+  private mutating func timeEntriesCount(before timestamp: Timestamp) throws(LogFailure) -> Int {
     var low = 0
     var high = segment.timeIndexBytes / IndexLayout.timeEntryBytes
-    var best: TimestampedOffset?
     while low < high {
       let middle = low + (high - low) / 2
       guard let entry = try timeEntry(middle) else { break }
-      if entry.timestamp < timestamp {
-        best = entry
-        low = middle + 1
-      } else {
-        high = middle
-      }
+      if entry.timestamp < timestamp { low = middle + 1 } else { high = middle }
     }
-    return best
+    return low
   }
 
-  /// The last time entry with an offset below `offset`, and the number of entries up to and including it.
-  mutating func newest(below offset: Offset) throws(LogFailure) -> (entry: TimestampedOffset, count: Int)? {
+  /// The number of time entries up to and including the last one with an offset below `offset`.
+  mutating func timeEntriesCount(below offset: Offset) throws(LogFailure) -> Int {
     var count = segment.timeIndexBytes / IndexLayout.timeEntryBytes
     while count > 0, let entry = try timeEntry(count - 1) {
-      if entry.offset < offset { return (entry, count) }
+      if entry.offset < offset { return count }
       count -= 1
     }
-    return nil
+    return 0
   }
 
   /// The number of offset index entries whose batches end before `offset`.

@@ -12,8 +12,8 @@ public struct CutLookUp: Hashable, Sendable {
   public func perform(on storage: some LogStorage) throws(LogFailure) -> CutPoint {
     var scanner = SegmentScanner(storage: storage, segment: segment.id, end: segment.end.position)
     var search = IndexSearch(storage: storage, segment: segment)
-    var newest = try search.newest(below: offset)?.entry
-    // Only batches from the last time entry on can be newer than it.
+    var newest = try search.witnessedEntry(among: search.timeEntriesCount(below: offset))
+    // Only batches from that time entry on can be newer than it.
     var place = segment.start
     if let known = newest, let start = try search.start(of: known, scanner: &scanner) {
       place = start
@@ -41,7 +41,7 @@ public struct CutLookUp: Hashable, Sendable {
     }
     // A faulty index is discarded; it is only a hint.
     let offsetEntries = search.foundFault ? 0 : try search.entriesCount(below: place.offset)
-    let timeEntries = search.foundFault ? 0 : try search.newest(below: place.offset)?.count ?? 0
+    let timeEntries = search.foundFault ? 0 : try search.timeEntriesCount(below: place.offset)
     return CutPoint(
       place: place, newest: newest, offsetIndexBytes: offsetEntries * IndexLayout.offsetEntryBytes,
       timeIndexBytes: timeEntries * IndexLayout.timeEntryBytes)
