@@ -93,6 +93,40 @@ struct JournalTests {
     #expect(!again.hasLostWrites)
   }
 
+  @Test("loses only the first group to a flipped bit in its epoch")
+  func rottenEpoch() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    for index: Int32 in 0..<2 { _ = try await bench.open(folder, index).append([batch()]) }
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    let file = URL(fileURLWithPath: "\(next.path)/\(try #require(try journals(of: next).first).name)")
+    var bytes = try Data(contentsOf: file)
+    bytes[20] ^= 1
+    try bytes.write(to: file)
+    let again = try next.folder()
+    #expect(again.hasLostWrites)
+    #expect(try await next.open(again, 1).get { $0.logEndOffset } == Offset(1))
+  }
+
+  @Test("leaves no hole behind rot in its older file, whichever that is", arguments: [0, 1])
+  func rotInOlderFile(older: Int) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder())
+    for _ in 0..<4 { _ = try await log.append([batch()]) }
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    var bytes = try Data(contentsOf: URL(fileURLWithPath: "\(next.path)/journal-0-0"))
+    bytes[4096 + 100] ^= 1
+    try bytes[..<(3 * 4096)].write(to: URL(fileURLWithPath: "\(next.path)/journal-0-\(older)"))
+    try bytes[(3 * 4096)...].write(to: URL(fileURLWithPath: "\(next.path)/journal-0-\(1 - older)"))
+    let again = try next.folder()
+    #expect(again.hasLostWrites)
+    #expect(try await next.open(again).get { $0.logEndOffset } == Offset(1))
+  }
+
   @Test("takes small writes also when index entries are written between them")
   func indexes() async throws {
     let bench = try Workbench()

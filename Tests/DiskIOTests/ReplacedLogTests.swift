@@ -152,19 +152,26 @@ struct ReplacedLogTests {
     #expect(!folder.isLeftOpen && folder.use.processes.first == processes[0])
     try folder.begin(processes[1])
     #expect(folder.isLeftOpen, "it serves even if `confirm` fails")
-    #expect(try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/used-by")).count <= 512)
+    #expect(
+      try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/used-by")).count / 2 <= 512, "a copy fits a sector")
   }
 
-  @Test("a folder that cannot tell who used it last counts as left open")
+  @Test("a folder knows who used it last despite a flipped bit, and counts as left open if it cannot tell")
   func rottenUse() throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
     try folder.confirm(UUID128(high: 0, low: 1), epoch: 7)
+    try folder.closedAll()
     folder.release()
     let file = URL(fileURLWithPath: "\(bench.path)/used-by")
     var bytes = try Data(contentsOf: file)
     bytes[100] ^= 1
+    try bytes.write(to: file)
+    let again = try bench.folder()
+    #expect(again.use.epoch == 7 && !again.isLeftOpen)
+    again.release()
+    bytes[bytes.count / 2 + 100] ^= 1
     try bytes.write(to: file)
     #expect(try bench.folder().isLeftOpen)
   }

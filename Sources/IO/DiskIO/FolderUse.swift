@@ -6,7 +6,7 @@ public import SegmentedLog
 /// come back with an older copy of the folder.
 ///
 /// Stored in a file of fixed length that is written in place: that works on a full disk, and a sector is written either
-/// completely or not at all.
+/// completely or not at all. The first sector holds all of the first copy; the second copy is for flipped bits.
 public struct FolderUse: Hashable, Sendable {
   /// The last broker epoch confirmed for this folder; -1 if there is none.
   public private(set) var epoch: Int64 = -1
@@ -52,12 +52,12 @@ public struct FolderUse: Hashable, Sendable {
     var body = withUnsafeBytes(of: epoch.bigEndian) { Array($0) } + (writer ?? Self.noID).bytes
     body += processes.flatMap(\.bytes)
     body += [UInt8](repeating: 0, count: 8 + 16 + 16 * Self.processesMax - body.count)
-    return SealedFile.seal(kind: Self.kind, version: 2, body: body)
+    return SealedFile.sealTwice(kind: Self.kind, version: 2, body: body)
   }
 
   /// Decodes the file. Nil if it is invalid, for instance after a crash during its creation.
   init?(decoding bytes: [UInt8]) {
-    guard let (version, body) = try? SealedFile.open(bytes, kind: Self.kind, versionMax: 2, name: Self.fileName)
+    guard let (version, body) = try? SealedFile.openEither(bytes, kind: Self.kind, versionMax: 2, name: Self.fileName)
     else { return nil }
     var reader = BodyReader(body, name: Self.fileName)
     guard let epoch = try? reader.number(Int64.self) else { return nil }

@@ -20,7 +20,7 @@ enum JournalReplay {
     // Opened before anything is written, because the kernel reports a failed write-back once per descriptor.
     let descriptor = try SystemCalls.openFolder(folder)
     defer { close(descriptor) }
-    for name in names { try replay("\(folder)/\(name)", in: folder) }
+    try replay(names.map { "\(folder)/\($0)" }, in: folder)
     try SystemCalls.syncDisk(descriptor, folder: folder)
     for name in names where unlink("\(folder)/\(name)") != 0 {
       throw SystemCalls.failure("removing", "\(folder)/\(name)")
@@ -28,16 +28,34 @@ enum JournalReplay {
     try SystemCalls.syncFolder(folder)
   }
 
-  private static func replay(_ path: String, in folder: String) throws(LogFailure) {
-    guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return }
-    let outcome = bytes.withUnsafeBytes { bytes in
-      Result { () throws(LogFailure) in try replay(bytes, in: folder) }
+  /// Receives the bytes of a piece, its file, and its position there.
+  private typealias Visitor = (UnsafeRawBufferPointer, JournalPlace, Int) throws(LogFailure) -> Void
+
+  private static func replay(_ paths: [String], in folder: String) throws(LogFailure) {
+    var hasRotted = false
+    for path in paths where try forEachPiece(in: path, { _, _, _ in }) { hasRotted = true }
+    if hasRotted { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
+    // A log may have pieces in both files of a journal, and nothing says which is older. After rot, only pieces that
+    // leave no hole are written, so those of the newer file may need a second turn.
+    for path in hasRotted ? paths + paths : paths {
+      try forEachPiece(in: path) { bytes, place, position throws(LogFailure) in
+        try write(bytes, place, position, in: folder, mayBeAfterGap: hasRotted)
+      }
     }
-    try outcome.get()
   }
 
-  private static func replay(_ bytes: UnsafeRawBufferPointer, in folder: String) throws(LogFailure) {
-    guard let epoch = JournalGroup.claimedEpoch(bytes) else { return }
+  /// Visits the pieces of a file's intact groups. Returns true if other groups have rotted.
+  @discardableResult
+  private static func forEachPiece(in path: String, _ visit: Visitor) throws(LogFailure) -> Bool {
+    guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return false }
+    let outcome = bytes.withUnsafeBytes { bytes in
+      Result { () throws(LogFailure) in try forEachPiece(in: bytes, visit) }
+    }
+    return try outcome.get()
+  }
+
+  private static func forEachPiece(in bytes: UnsafeRawBufferPointer, _ visit: Visitor) throws(LogFailure) -> Bool {
+    guard var epoch = JournalGroup.claimedEpoch(bytes) else { return false }
     let isHeadLost = !JournalGroup.hasHead(bytes)
     var position = 0
     var intactEnd = 0
@@ -47,28 +65,28 @@ enum JournalReplay {
       let group = JournalGroup(rest)
       // Only the last group can be unfinished. Epochs are random, so one that is nearly the same has rotted itself.
       if let group, position > intactEnd, isHeadLost || (group.epoch ^ epoch).nonzeroBitCount <= 8 { hasRotted = true }
+      // The bit that has spoiled the first group may be one of its epoch.
+      if let group, intactEnd == 0, epoch != 0, (group.epoch ^ epoch).nonzeroBitCount == 1 { epoch = group.epoch }
       // A sector of zeros names epoch 0, and so can a record that poses as a group.
       guard let group, group.epoch == epoch, epoch != 0 else {
         position += JournalGroup.blockBytes
         continue
       }
-      for piece in group.pieces {
-        try write(rest.part(piece.bytes), piece.place, piece.position, in: folder, isAfterGap: hasRotted)
-      }
+      for piece in group.pieces { try visit(rest.part(piece.bytes), piece.place, piece.position) }
       position += group.size
       intactEnd = position
     }
-    if hasRotted { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
+    return hasRotted
   }
 
   private static func write(
-    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String, isAfterGap: Bool
+    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String, mayBeAfterGap: Bool
   ) throws(LogFailure) {
     let path = "\(folder)/\(place.partition)/\(LogFile.records(place.segment).name)"
     // The file has since been deleted, with its log or by retention.
     guard let size = try SystemCalls.size(path) else { return }
     // A log with a hole could not be opened at all.
-    guard !isAfterGap || position <= size else { return }
+    guard !mayBeAfterGap || position <= size else { return }
     let descriptor = try SystemCalls.open(path, flags: 0)
     defer { close(descriptor) }
     try SystemCalls.write(descriptor, bytes, at: position, file: path)
