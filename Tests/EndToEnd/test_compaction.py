@@ -232,3 +232,16 @@ def test_groups_go_on_when_their_offsets_are_compacted(cluster, name):
     answer = again(cluster.groups().FetchOffsets, groups.FetchOffsetsRequest(group=group))
     assert len(answer.offsets) == partitions
     assert all(found.metadata.startswith(f"{rounds - 1} ") for found in answer.offsets)
+
+
+def test_a_reader_learns_that_it_has_caught_up_although_the_last_records_are_gone(cluster):
+    rules = {**COMPACT, "max.compaction.lag.ms": "200", "delete.retention.ms": "100"}
+    cluster.create_topic("empty-end", replication_factor=3, **rules)
+    for record in (types.Record(key=b"kept", value=b"v"), types.Record(key=b"gone")):
+        again(cluster.broker().Produce, broker.ProduceRequest(topic="empty-end", partition=0, records=[record]))
+    until("the tombstone has expired", lambda: len(read(cluster, "empty-end")) == 1, seconds=60)
+    where = broker.ConsumePartition(topic="empty-end", partition=0, offset=0)
+    for number in (1, 2, 3):
+        answers = cluster.broker(number).Consume(broker.ConsumeRequest(partitions=[where], max_bytes=1), timeout=20)
+        assert next(answer for answer in answers if answer.caught_up).next_offset == 2
+        answers.cancel()

@@ -70,7 +70,8 @@ final class PartitionReader {
   private var preparedBytes = 0
   /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
   private var readIn: LeaderEpoch?
-  private var hasAnswered = false
+  /// True if the caller has been told the position.
+  private var isPositionTold = false
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.
   private var isSuspicious = false
   private var waiter: Waiters.Ticket?
@@ -187,7 +188,7 @@ final class PartitionReader {
   }
 
   private func wait(_ completion: (ReadStep) -> Void) {
-    guard hasAnswered else { return completion(.answer(news())) }
+    guard isPositionTold else { return completion(.answer(news())) }
     waiter = partition.whenChanged(waking)
     completion(.waiting)
   }
@@ -256,8 +257,8 @@ final class PartitionReader {
     case .failure(let failure): completion(.failed(partition.refusal(failure)))
     case .success(let read):
       isSuspicious = false
-      // Skips batches without any record for this caller.
-      if read.parts.isEmpty { position = read.nextOffset }
+      // Skips batches without any record for this caller. If they are the last, it must still learn that it has caught up.
+      if read.parts.isEmpty { (position, isPositionTold) = (read.nextOffset, false) }
       prepared = read.parts.reversed()
       preparedBytes = prepared.reduce(0) { $0 + $1.heldBytes }
       self.next(bytesMax: bytesMax, completion)
@@ -266,7 +267,7 @@ final class PartitionReader {
 
   /// An answer without records, with the offsets as they are now.
   private func news() -> NewswireV1.ConsumeResponse {
-    hasAnswered = true
+    isPositionTold = true
     let visible = partition.state.visible
     let highWatermark = (visible?.end ?? position).rawValue
     return API.ConsumeResponse(
