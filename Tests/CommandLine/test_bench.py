@@ -103,7 +103,7 @@ def test_what_would_spoil_a_measurement_is_refused_before_it(newswire, tmp_path)
     assert status == 1 and "missing.json" in complaint
     assert newswire("bench", "end-to-end", "--producers", 64)[0] == 2
     for words, reason in ((("consume", "--rate", 10), "full speed"), (("limit", "--rate", 10), "--only answered"),
-                          (("limit", "--warm-memory", "1000GB"), "lower --warm-memory")):
+                          (("consume", "--warm-memory", "1000GB"), "lower --warm-memory")):
         status, _, complaint = newswire("bench", *words)
         assert status == 2 and reason in complaint
     status, _, complaint = newswire("bench", "limit", "--bytes", "1MiB", "--data", tmp_path / "missing")

@@ -1,4 +1,4 @@
-/// Chooses partitions for records without a key: sticks to one until it has received a batch's worth, then moves on
+/// Chooses partitions for records without a key: sticks to one until its batch is full, then moves on
 /// to the next. The first one is chosen at random, so that producers do not all write to the same.
 ///
 /// This fills batches even when records arrive one by one, and spreads the load evenly. Taking partitions in turn also

@@ -108,7 +108,7 @@ struct BenchOptions: Sendable {
     records = Int64(min(arguments.value(table.records), rate > 0 ? seconds.map { $0 * rate } ?? .max : .max))
     warmUp = arguments[Self.warmUpOption].map { Int64($0) } ?? records / 10
     warmUpLimit = arguments[Self.warmUpOption] == nil ? timeLimit.map { $0 / 10 } : nil
-    warmMemory = arguments.value(MemoryWarmer.option)
+    warmMemory = try MemoryWarmer.checked(arguments.value(MemoryWarmer.option))
     var options = ProducerChoices.options(arguments)
     options.linger = arguments.value(table.linger)
     // A measurement with a lost record is worthless, so it ends there.

@@ -55,7 +55,7 @@ enum LimitCommand {
     let machine = Machine.current()
     let (certificate, key) = try ConnectionOptions.ownCertificate(arguments)
     let bytes = arguments.value(size)
-    let warm = arguments[warmMemory] ?? min(2 * bytes, MemoryWarmer.availableBytes / 2)
+    let warm = try arguments[warmMemory].map(MemoryWarmer.checked) ?? min(2 * bytes, MemoryWarmer.availableBytes / 2)
     let chosen = arguments.all(kinds)
     guard chosen.contains(.answered) || arguments[rate] == nil && arguments[BenchReport.pictureOption] == nil else {
       throw UsageError("--rate and --picture are about latencies; add --only answered")
@@ -80,7 +80,7 @@ enum LimitCommand {
     }
     let settings: [JSON.Member] = [
       .init(name: "bytes", value: JSON(bytes)), .init(name: "cipher", value: .string(TLSPipeSession.cipherSuite)),
-      .init(name: "warm_memory", value: JSON(warm)), .init(name: "rate", value: JSON(arguments[rate])),
+      .init(name: "warm_memory", value: JSON(arguments[warmMemory])), .init(name: "rate", value: JSON(arguments[rate])),
     ]
     do {
       try BenchReport(results, settings, on: machine, arguments).show(arguments, beside: earlier)

@@ -16,11 +16,16 @@ enum MemoryWarmer {
     return line?.split(separator: " ").dropFirst().first.flatMap { Int($0) }.map { $0 << 10 } ?? .max
   }
 
-  static func warm(_ bytes: Int) throws {
-    guard bytes > 0 else { return }
+  /// Returns `bytes`, unless touching that many would get a process killed.
+  static func checked(_ bytes: Int) throws -> Int {
     guard bytes <= availableBytes else {
       throw UsageError("only \(availableBytes / 1_000_000) MB of memory are available; lower --warm-memory")
     }
+    return bytes
+  }
+
+  static func warm(_ bytes: Int) throws {
+    guard bytes > 0 else { return }
     guard
       let memory = mmap(nil, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0), memory != MAP_FAILED
     else { throw CommandError.system("cannot allocate \(bytes) bytes of memory to warm up") }
