@@ -174,7 +174,7 @@ let tests: [Target] = [
   test("GroupTests", ["Model", "Group"]),
   test("ObservabilityTests", ["Observability"]),
   test("CompressionTests", ["Model", "Compression", "RecordBatch"]),
-  test("NewswireCommandTests", ["NewswireCommands", "NewswireClient", "Model", "Configuration"]),
+  test("NewswireCommandTests", ["NewswireCommands", "NewswireClient", "Model", "Messages", "Configuration"]),
   test("CertificatesTests", ["Model", "Certificates", "COpenSSL", "TestSupport"]),
 ]
 

@@ -65,6 +65,16 @@ struct ReplicaComparisonTests {
     #expect(comparison.comparedBytes == 5000)
   }
 
+  @Test("a difference is never placed before the start of the comparison, where it would not be looked at again")
+  func mergedMeanwhile() async {
+    let (merged, whole) = (Replica(batches: [(100, 7)]), Replica(batches: Self.whole))
+    var comparison = ReplicaComparison([1, 2], offsets: 40..<100) { broker, offsets, bytes in
+      (broker == 1 ? merged : whole).sum(offsets, bytes)
+    }
+    await comparison.run()
+    #expect(comparison.findings[2] == .differs(from: 40))
+  }
+
   @Test("the batch where a replica differs is found", arguments: [0, 1, 17, 49])
   func differing(index: Int) async {
     var other = Replica(batches: Self.whole)

@@ -24,6 +24,9 @@ enum CompactionWords {
       let done = all > 0 ? min(1, Double(run.readBytes) / all) : 0
       return "\(rest); cleaning to \(run.targetEndOffset), \(percent(done)) done"
     }
+    guard run.passes > 0, compaction.cleanedEndOffset >= run.targetEndOffset else {
+      return "\(rest); last cleaning was interrupted"
+    }
     let seconds = Double(max(0, ended - run.startedMs)) / 1000
     return "\(rest); last cleaning removed \(run.removedCount) of \(run.recordCount) records in "
       + "\(Double(Int(seconds * 10)) / 10) s"

@@ -156,7 +156,8 @@ struct ReplicaComparison: Sendable {
   /// The offset up to which two replicas agree within `piece`, which contains a difference. Halves the piece down to
   /// one batch.
   private mutating func same(_ broker: Int32, _ measure: Int32, _ piece: LogChecksum) async -> Int64 {
-    var start = piece.offsets.lowerBound
+    // A batch that compaction has just merged may begin before what is compared.
+    var start = max(piece.offsets.lowerBound, offsets.lowerBound)
     var bytes = piece.sizeBytes
     while start < piece.offsets.upperBound {
       bytes /= 2

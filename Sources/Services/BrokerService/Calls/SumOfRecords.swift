@@ -97,7 +97,7 @@ struct SumOfRecords: Sendable {
         result in
         switch result {
         case .success(.read(let read)): completion(.success(read))
-        case .success: completion(.success(nil))
+        case .success, .failure(.deleted): completion(.success(nil))
         case .failure(let failure): completion(.failure(partition.refusal(failure)))
         }
       }

@@ -1,0 +1,20 @@
+import Messages
+import Testing
+
+@testable import NewswireClient
+@testable import NewswireCommands
+
+@Suite("A compaction in words")
+struct CompactionWordsTests {
+  @Test(
+    "tells what a run has removed only if it reached its target",
+    arguments: [
+      (1, 90, "removed 5 of 9 records in 2.0 s"), (1, 40, "was interrupted"), (0, 90, "was interrupted"),
+    ] as [(Int32, Int64, String)])
+  func ended(passes: Int32, cleanedEnd: Int64, words: String) {
+    let run = NewswireV1.CompactionRun(
+      startedMs: 1000, endedMs: 3000, passes: passes, targetEndOffset: 90, recordCount: 9, removedCount: 5)
+    let compaction = LogCompaction(NewswireV1.LogCompaction(cleanedEndOffset: cleanedEnd, run: run))
+    #expect(CompactionWords.text(compaction) == "cleaned to \(cleanedEnd), 0% dirty; last cleaning \(words)")
+  }
+}
