@@ -239,6 +239,36 @@ def test_without_numbers_nothing_is_sent_twice_and_nothing_acknowledged_is_lost(
     assert {reason for _, reason in unknown} <= {"OUTCOME_UNKNOWN"}
 
 
+def test_readers_are_not_misled_by_a_leader_that_does_not_know_its_end_yet(cluster, name):
+    cluster.create_topic(name, on=[1, 2], **{"min.insync.replicas": "2"})
+    until("both replicas in sync", lambda: len(partition(cluster, name).in_sync_replicas) == 2, 60)
+    records = [types.Record(value=b"old", timestamp_ms=1000)] * 3
+    cluster.broker().Produce(broker.ProduceRequest(topic=name, partition=0, records=records), timeout=20)
+
+    def consume(**start):
+        where = broker.ConsumePartition(topic=name, partition=0, **start)
+        return cluster.broker(3).Consume(broker.ConsumeRequest(partitions=[where]), timeout=60)
+
+    follower = cluster.pid("broker-2")
+    suspend(follower)
+    try:
+        until("the leader is alone", lambda: list(partition(cluster, name).in_sync_replicas) == [1], 30)
+        epoch = partition(cluster, name).leader_epoch
+        os.kill(cluster.pid("broker-1"), signal.SIGKILL)
+        until("it leads again", lambda: (now := partition(cluster, name)).leader_id == 1 and now.leader_epoch > epoch, 30)
+        by_time, at_end = consume(timestamp_ms=2000), consume(offset=3)
+        assert not next(at_end).caught_up
+    finally:
+        os.kill(follower, signal.SIGCONT)
+    assert next(by_time).next_offset == 3
+    assert next(answer for answer in at_end if answer.caught_up).next_offset == 3
+    for call in (by_time, at_end):
+        call.cancel()
+    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=name)])
+    until("the follower names the leader's epoch",
+          lambda: cluster.broker(2).DescribeLogs(request, timeout=20).logs[0].leader_epoch > epoch)
+
+
 def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated):
     leader = partition(cluster, replicated).leader_id
     stub = cluster.broker(next(number for number in BROKERS if number != leader))

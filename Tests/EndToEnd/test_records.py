@@ -260,6 +260,15 @@ def test_fetch_waits_for_records_and_no_longer(cluster, topic):
 
 
 @pytest.mark.parametrize("form", [types.RECORDS_FORM_STRUCTURED, types.RECORDS_FORM_BATCHES])
+def test_fetch_keeps_to_a_partitions_limit_although_it_wants_more(cluster, topic, form):
+    for _ in range(2):
+        produce(cluster, topic, record(bytes(9000)))
+    where = broker.FetchPartition(topic=topic, partition=0, offset=0, max_bytes=10_000)
+    request = broker.FetchRequest(partitions=[where], form=form, max_wait=Duration(seconds=20), min_bytes=9500)
+    assert cluster.broker().Fetch(request, timeout=10).partitions[0].next_offset == 1
+
+
+@pytest.mark.parametrize("form", [types.RECORDS_FORM_STRUCTURED, types.RECORDS_FORM_BATCHES])
 def test_fetch_gathers_records_until_there_are_enough(cluster, topic, form):
     produce(cluster, topic, record(bytes(1000)))
     where = broker.FetchPartition(topic=topic, partition=0, offset=0)

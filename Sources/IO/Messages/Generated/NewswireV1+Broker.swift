@@ -508,7 +508,7 @@ extension NewswireV1 {
     /// The partition.
     public var partition: Int32 = 0
     /// The high watermark, exclusive. -1, like the next two fields, if the partition was not read: the response was
-    /// already full, or `error` is set.
+    /// already full, or `error` is set. With OFFSET_OUT_OF_RANGE, they tell which offsets there are.
     public var highWatermark: Int64 = 0
     /// The first available offset.
     public var logStartOffset: Int64 = 0

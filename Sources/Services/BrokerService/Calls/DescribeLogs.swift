@@ -73,7 +73,7 @@ extension LocalPartition {
   fileprivate func description(includesSegments: Bool, scrub: ScrubRun?) -> NewswireV1.LogDescription {
     NewswireV1.LogDescription(
       topic: state.topic.description, topicID: place.topic.bytes, partition: place.partition.rawValue,
-      folderID: folder.bytes, leader: state.leaderEpoch != nil, leaderEpoch: state.leaderEpoch?.rawValue ?? 0,
+      folderID: folder.bytes, leader: state.leaderEpoch != nil, leaderEpoch: state.knownEpoch?.rawValue ?? 0,
       sizeBytes: Int64(log.sizeInBytes), logStartOffset: log.logStartOffset.rawValue,
       logEndOffset: log.logEndOffset.rawValue, highWatermark: state.knownWatermark.rawValue,
       syncedOffset: log.syncedEndOffset.rawValue, segmentCount: Int32(log.segmentsCount),

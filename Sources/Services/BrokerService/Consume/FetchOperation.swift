@@ -220,6 +220,7 @@ final class FetchOperation: CursorOwner {
       isWaitOver = true
       return
     }
+    guard sizes[index] == 0 || sizes[index] + size <= cursor.wishes.bytesMax else { return isWaitOver = true }
     answers[index].nextOffset = answer.nextOffset
     if size > 0 {
       bytes += size

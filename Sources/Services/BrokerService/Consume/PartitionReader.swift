@@ -70,8 +70,8 @@ final class PartitionReader {
   private var preparedBytes = 0
   /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
   private var readIn: LeaderEpoch?
-  /// True if the caller has been told the position.
-  private var isPositionTold = false
+  /// What the caller has last been told. Both can change without any record for it.
+  private var told: (position: Offset, isCaughtUp: Bool)?
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.
   private var isSuspicious = false
   private var waiter: Waiters.Ticket?
@@ -102,9 +102,11 @@ final class PartitionReader {
     completion: @escaping (Result<PartitionReader, Refusal>) -> Void
   ) {
     let log = partition.log
+    // A search by time that finds nothing starts at the end, too.
+    let needsEnd = if case .timestamp = start { true } else { start.needsEnd || wishes.untilEnd }
     do throws(Refusal) {
       let bounds = try partition.state.offsets(
-        leaderEpoch: wishes.leaderKnownAs, mayFollow: wishes.mayFollow, isComplete: start.needsEnd || wishes.untilEnd)
+        leaderEpoch: wishes.leaderKnownAs, mayFollow: wishes.mayFollow, isComplete: needsEnd)
       func make(_ position: Offset) -> PartitionReader {
         let end = wishes.untilEnd ? previousEnd ?? bounds.limit : nil
         return PartitionReader(partition, from: position, until: end, wishes, wake: wake)
@@ -180,6 +182,8 @@ final class PartitionReader {
   /// True if the replica's role has changed since the last read began. The log may have other records by now.
   private var isReadOutdated: Bool { readIn != partition.state.visible?.epoch }
 
+  private var isCaughtUp: Bool { position >= partition.state.visible?.end ?? position && partition.state.knowsEnd }
+
   /// Decoding verifies batches anyway. But a first read, the only one of a `Fetch`, should not wait for the reading
   /// thread if it needs no disk.
   private var check: ReadCheck {
@@ -188,7 +192,9 @@ final class PartitionReader {
   }
 
   private func wait(_ completion: (ReadStep) -> Void) {
-    guard isPositionTold else { return completion(.answer(news())) }
+    guard let told, told.position == position, told.isCaughtUp || !isCaughtUp else {
+      return completion(.answer(news()))
+    }
     waiter = partition.whenChanged(waking)
     completion(.waiting)
   }
@@ -257,8 +263,8 @@ final class PartitionReader {
     case .failure(let failure): completion(.failed(partition.refusal(failure)))
     case .success(let read):
       isSuspicious = false
-      // Skips batches without any record for this caller. If they are the last, it must still learn that it has caught up.
-      if read.parts.isEmpty { (position, isPositionTold) = (read.nextOffset, false) }
+      // Skips batches without any record for this caller.
+      if read.parts.isEmpty { position = read.nextOffset }
       prepared = read.parts.reversed()
       preparedBytes = prepared.reduce(0) { $0 + $1.heldBytes }
       self.next(bytesMax: bytesMax, completion)
@@ -267,7 +273,7 @@ final class PartitionReader {
 
   /// An answer without records, with the offsets as they are now.
   private func news() -> NewswireV1.ConsumeResponse {
-    isPositionTold = true
+    told = (position, isCaughtUp)
     let visible = partition.state.visible
     let highWatermark = (visible?.end ?? position).rawValue
     return API.ConsumeResponse(
@@ -275,7 +281,7 @@ final class PartitionReader {
       highWatermark: highWatermark, logStartOffset: partition.log.logStartOffset.rawValue,
       lastStableOffset: highWatermark, nextOffset: position.rawValue,
       leaderEpoch: visible?.epoch.rawValue ?? 0,
-      caughtUp: position.rawValue >= highWatermark && partition.state.knowsEnd,
+      caughtUp: isCaughtUp,
       end: end.map { position >= $0 } ?? false)
   }
 }
