@@ -110,8 +110,8 @@ struct JournalTests {
     #expect(try await next.open(again, 1).get { $0.logEndOffset } == Offset(1))
   }
 
-  @Test("leaves no hole behind rot in its older file, whichever that is", arguments: [0, 1])
-  func rotInOlderFile(older: Int) async throws {
+  @Test("leaves no hole behind rot in its older file, whichever that is", arguments: [0, 1], [1, 2, nil])
+  func rotInOlderFile(older: Int, rotten: Int?) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let log = try await bench.open(try bench.folder())
@@ -119,12 +119,12 @@ struct JournalTests {
     let next = try withoutPower(bench)
     defer { next.stop() }
     var bytes = try Data(contentsOf: URL(fileURLWithPath: "\(next.path)/journal-0-0"))
-    bytes[4096 + 100] ^= 1
+    if let rotten { bytes[rotten * 4096 + 100] ^= 1 }
     try bytes[..<(3 * 4096)].write(to: URL(fileURLWithPath: "\(next.path)/journal-0-\(older)"))
     try bytes[(3 * 4096)...].write(to: URL(fileURLWithPath: "\(next.path)/journal-0-\(1 - older)"))
     let again = try next.folder()
-    #expect(again.hasLostWrites)
-    #expect(try await next.open(again).get { $0.logEndOffset } == Offset(1))
+    #expect(again.hasLostWrites == (rotten == 1), "a file's last group passes for an unfinished write")
+    #expect(try await next.open(again).get { $0.logEndOffset } == Offset(Int64(rotten ?? 4)))
   }
 
   @Test("takes small writes also when index entries are written between them")

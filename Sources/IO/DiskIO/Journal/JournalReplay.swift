@@ -32,20 +32,22 @@ enum JournalReplay {
   private typealias Visitor = (UnsafeRawBufferPointer, JournalPlace, Int) throws(LogFailure) -> Void
 
   private static func replay(_ paths: [String], in folder: String) throws(LogFailure) {
-    var hasRotted = false
-    for path in paths where try forEachPiece(in: path, { _, _, _ in }) { hasRotted = true }
-    if hasRotted { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
-    // A log may have pieces in both files of a journal, and nothing says which is older. After rot, only pieces that
-    // leave no hole are written, so those of the newer file may need a second turn.
-    for path in hasRotted ? paths + paths : paths {
-      try forEachPiece(in: path) { bytes, place, position throws(LogFailure) in
-        try write(bytes, place, position, in: folder, mayBeAfterGap: hasRotted)
+    var (hasRotted, hasSkipped) = (false, false)
+    func replayAll() throws(LogFailure) {
+      for path in paths {
+        let isRotten = try forEachPiece(in: path) { bytes, place, position throws(LogFailure) in
+          if try !write(bytes, place, position, in: folder) { hasSkipped = true }
+        }
+        hasRotted = hasRotted || isRotten
       }
     }
+    try replayAll()
+    // A log may have pieces in both files of a journal, and nothing says which is older.
+    if hasSkipped { try replayAll() }
+    if hasRotted { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
   }
 
   /// Visits the pieces of a file's intact groups. Returns true if other groups have rotted.
-  @discardableResult
   private static func forEachPiece(in path: String, _ visit: Visitor) throws(LogFailure) -> Bool {
     guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return false }
     let outcome = bytes.withUnsafeBytes { bytes in
@@ -79,16 +81,17 @@ enum JournalReplay {
     return hasRotted
   }
 
+  /// Returns false if the piece would leave a hole, with which the log could not be opened at all.
   private static func write(
-    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String, mayBeAfterGap: Bool
-  ) throws(LogFailure) {
+    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String
+  ) throws(LogFailure) -> Bool {
     let path = "\(folder)/\(place.partition)/\(LogFile.records(place.segment).name)"
     // The file has since been deleted, with its log or by retention.
-    guard let size = try SystemCalls.size(path) else { return }
-    // A log with a hole could not be opened at all.
-    guard !mayBeAfterGap || position <= size else { return }
+    guard let size = try SystemCalls.size(path) else { return true }
+    guard position <= size else { return false }
     let descriptor = try SystemCalls.open(path, flags: 0)
     defer { close(descriptor) }
     try SystemCalls.write(descriptor, bytes, at: position, file: path)
+    return true
   }
 }
