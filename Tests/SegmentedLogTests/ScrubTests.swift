@@ -68,6 +68,17 @@ struct ScrubTests {
     #expect(host.log.check(behind: found.last?.reached, bytesMax: bytesMax) != nil)
   }
 
+  @Test("a pass goes on behind a segment that has been compacted while it was read")
+  func compactedMeanwhile() throws {
+    let host = try SimulatedHost(CompactionTests.configuration(segmentBytes: 400))
+    for index in 0..<20 { try host.append(keyed([("key \(index / 2)", "v")], timestamp: host.now.rawValue)) }
+    try host.perform()
+    let reached = try #require(host.log.check(behind: nil, bytesMax: 1)).perform(on: host.disk).reached
+    try host.clean()
+    let next = try #require(host.log.check(behind: reached, bytesMax: 1)).perform(on: host.disk).reached
+    #expect(next.position.segment.base == host.log.segmentFacts[1].offsets.lowerBound)
+  }
+
   @Test("a flipped bit is found wherever it is")
   func flips() throws {
     let host = try written()

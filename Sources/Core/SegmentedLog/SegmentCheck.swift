@@ -138,6 +138,11 @@ extension SegmentedLog {
       let isOver = place.position.position >= segments[same].sizeInBytes && same < segments.count - 1
       index = isOver ? same + 1 : same
       from = isOver ? nil : place
+    } else if let place, place.version == version, segments[index].base < place.position.offset,
+      index < segments.count - 1
+    {
+      // Compaction has just verified all of it. Beginning again each time, the pass might never get any further.
+      index += 1
     }
     return check(ofSegmentAt: index, from: from, bytesMax: bytesMax)
   }

@@ -5,6 +5,9 @@ internal import SegmentedLog
 /// A partition's files during compaction: reads the log's files and creates new ones next to them. Belongs to one
 /// thread.
 final class CleaningFiles: CompactionStorage {
+  /// How much room is left to live writes. A small file leaves only its own size, so that it can still free a full disk.
+  private static let spareBytesMax = 64 << 20
+
   private let files: PartitionFiles
   /// The open files being written.
   private var made: [LogFile: Int32] = [:]
@@ -36,6 +39,9 @@ final class CleaningFiles: CompactionStorage {
 
   func write(_ bytes: UnsafeRawBufferPointer, to file: LogFile, at position: Int) throws(LogFailure) {
     guard let descriptor = made[file] else { return }
+    guard try SystemCalls.space(of: files.path).free - bytes.count >= min(position, Self.spareBytesMax) else {
+      throw .diskFull(operation: "writing", file: files.path(file))
+    }
     try SystemCalls.write(descriptor, bytes, at: position, file: files.path(file))
   }
 

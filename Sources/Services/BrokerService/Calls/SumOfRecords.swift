@@ -48,7 +48,13 @@ struct SumOfRecords: Sendable {
       sum.reached(start)
       while sum.end < range.upperBound, sum.bytes < bytesMax {
         let bytes = min(Self.pieceBytes, bytesMax - sum.bytes)
-        guard let piece = try await piece(from: sum.end, bytesMax: bytes, on: lanes) else { break }
+        guard let piece = try await piece(from: sum.end, bytesMax: bytes, on: lanes) else {
+          // Retention may have deleted the beginning meanwhile.
+          let later = try await self.start(on: lanes)
+          guard sum.start == nil, later > sum.end else { break }
+          sum.reached(later)
+          continue
+        }
         let end = sum.end
         sum = await adding(piece, to: sum, on: lanes.owner(of: place).loop)
         if let failure = sum.failure {
