@@ -123,7 +123,7 @@ struct JournalTests {
     try bytes[..<(3 * 4096)].write(to: URL(fileURLWithPath: "\(next.path)/journal-0-\(older)"))
     try bytes[(3 * 4096)...].write(to: URL(fileURLWithPath: "\(next.path)/journal-0-\(1 - older)"))
     let again = try next.folder()
-    #expect(again.hasLostWrites == (rotten == 1), "a file's last group passes for an unfinished write")
+    #expect(again.hasLostWrites == (rotten != nil))
     #expect(try await next.open(again).get { $0.logEndOffset } == Offset(Int64(rotten ?? 4)))
   }
 

@@ -34,6 +34,7 @@ enum JournalReplay {
   private static func replay(_ paths: [String], in folder: String) throws(LogFailure) {
     var (hasRotted, hasSkipped) = (false, false)
     func replayAll() throws(LogFailure) {
+      hasSkipped = false
       for path in paths {
         let isRotten = try forEachPiece(in: path) { bytes, place, position throws(LogFailure) in
           if try !write(bytes, place, position, in: folder) { hasSkipped = true }
@@ -44,7 +45,8 @@ enum JournalReplay {
     try replayAll()
     // A log may have pieces in both files of a journal, and nothing says which is older.
     if hasSkipped { try replayAll() }
-    if hasRotted { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
+    // A piece that still finds no place proves that synced bytes before it are gone.
+    if hasRotted || hasSkipped { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
   }
 
   /// Visits the pieces of a file's intact groups. Returns true if other groups have rotted.

@@ -451,6 +451,7 @@ extension NewswireV1 {
     /// The first offset to read.
     public var offset: Int64 = 0
     /// The maximum size of this partition's records in the response, in bytes. Default: the request's `max_bytes`.
+    /// If the partition has more than fits, the fetch may return before it has `min_bytes`.
     public var maxBytes: Int32 = 0
     /// The partition's leader epoch as known to the client; see ProduceRequest.
     ///
