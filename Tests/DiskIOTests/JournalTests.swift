@@ -217,7 +217,9 @@ struct JournalTests {
       isLeft = try FileHandle(forReadingFrom: first).read(upToCount: 28)?.suffix(4) == Data(count: 4)
     }
     try #require(isLeft)
-    let next = try withoutPower(bench)
+    // What the first file held has been synced in the log, and no power failure takes that.
+    let size = try await log.get { $0.sizeInBytes }
+    let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: size])
     defer { next.stop() }
     let file = URL(fileURLWithPath: "\(next.path)/journal-0-0")
     var bytes = try Data(contentsOf: file)
