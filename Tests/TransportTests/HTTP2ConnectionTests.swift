@@ -7,13 +7,17 @@ import Testing
 private final class SilentLink: ByteLink {
   weak var delegate: (any TCPSocketDelegate)?
   var onReading: (Bool) -> Void = { _ in }
+  var onWrite: ([UInt8]) -> Void = { _ in }
   private let loop: EventLoop
 
   init(_ loop: EventLoop) { self.loop = loop }
 
   func startReading() { onReading(true) }
   func stopReading() { onReading(false) }
-  func tryWrite(_ bytes: UnsafeRawBufferPointer) -> WriteResult { .wrote(bytes.count) }
+  func tryWrite(_ bytes: UnsafeRawBufferPointer) -> WriteResult {
+    onWrite(Array(bytes))
+    return .wrote(bytes.count)
+  }
   func write(owned base: UnsafeMutableRawPointer, range: Range<Int>, done: @escaping (Bool) -> Void) { done(true) }
   func close() {
     let link = LoopBound(self, on: loop)
@@ -82,7 +86,7 @@ struct HTTP2ConnectionTests {
     let journal = try await silence(
       after: RawFrame.preface + RawFrame.settings,
       then: { connection, link, journal in
-        let pauses = ReadPauses(connection.loop)
+        let pauses = ReadPauses(connection.loop, pauseMax: .milliseconds(50))
         link.onReading = { isReading in
           journal.add(isReading ? "reads" : "pauses")
           guard isReading else { return }
@@ -92,6 +96,17 @@ struct HTTP2ConnectionTests {
         for _ in 0..<2 { pauses.pause(connection) { isNeeded } }
       })
     #expect(journal.all == ["ready", "pauses", "reads"] + (isNeeded ? [] : ["pauses"]) + ["closed: done"])
+  }
+
+  @Test("pings its peer during a pause, as it cannot answer the peer's pings")
+  func pingsInPause() async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, link, _ in
+        link.onWrite = { if $0.starts(with: [0, 0, 8, 6, 0]) { connection.close("pinged") } }
+        ReadPauses(connection.loop).pause(connection) { true }
+      })
+    #expect(journal.all == ["ready", "closed: pinged"])
   }
 
   @Test("gives up on a peer that begins, but never sends its settings")

@@ -134,13 +134,16 @@ final class HTTP2Connection {
     connection.startReading()
   }
 
+  /// Shows the peer that this side is alive.
+  func ping() { session.ping(Self.keepalivePing) }
+
   private func watchIdleness() {
     keepaliveTimer = loop.schedule(every: options.keepalive.idle) { [self] in
       // Half the interval is enough. Otherwise, data that arrived just after the last check would delay the ping by a
       // whole interval.
       guard pingTimer == nil, loop.now - lastReceived >= options.keepalive.idle / 2 else { return }
       let sent = loop.now
-      session.ping(Self.keepalivePing)
+      ping()
       pingTimer = loop.schedule(after: options.keepalive.timeout) { [self] in pingTimedOut(sent) }
     }
   }

@@ -58,7 +58,7 @@ public struct CallContext: Sendable {
   public var hasRoomToPassOn: Bool { MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
   /// True while received messages take up a quarter of their memory, so that callers should be slowed down.
   public static var isMemoryGettingShort: Bool { MemoryBudget.received.isGettingShort }
-  /// Reads nothing from the caller's connection while that `isNeeded`, for at most a second. Call it on `loop`. Nodes
+  /// Reads nothing from the caller's connection while that `isNeeded`, for at most 10 s. Call it on `loop`. Nodes
   /// are not paused, because they act for many callers.
   public func pauseConnection(while isNeeded: @escaping () -> Bool) {
     if let (server, connection) = facts.pausable { server.value.pause(connection, while: isNeeded) }

@@ -223,7 +223,7 @@ final class BrokerLane {
   func append(_ write: BatchesToAppend, to place: TopicPartition, for caller: any AppendCaller, part: Int = 0) {
     do throws(Refusal) {
       let partition = try partition(place)
-      if let pace = WritePace(for: write, to: partition.log), pace.mustWait { caller.slowDown(to: pace) }
+      if let pace = WritePace(for: write, to: partition), pace.mustWait { caller.slowDown(to: pace) }
       partition.append(write, at: wallClock(), for: caller, part: part)
     } catch {
       caller.appended(part, .failure(error))

@@ -71,6 +71,7 @@ final class ProduceStream: StreamHandler {
     } else {
       waiting.append((request, bytes))
       beginNext()
+      if bytes >= WritePace.writeBytesMin { saveMemory() }
     }
     holdCaller()
   }
@@ -111,6 +112,13 @@ final class ProduceStream: StreamHandler {
     guard isFull != isPaused, !isOver else { return }
     isPaused = isFull
     if isFull { call.pauseReceiving() } else { call.resumeReceiving() }
+  }
+
+  /// While memory is short, lets the caller wait for its answers. Flow control would let a whole window more arrive,
+  /// whatever the requests are waiting for, and a message without room ends the stream.
+  private func saveMemory() {
+    guard CallContext.isMemoryGettingShort else { return }
+    context.pauseConnection { [self] in CallContext.isMemoryGettingShort && !slots.isEmpty }
   }
 
   // MARK: Out
