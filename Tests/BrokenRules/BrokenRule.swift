@@ -225,9 +225,9 @@ private final class DeletesAlone: Wiring {
     switch event {
     case .followerHolds(let member, let epoch, let held, _):
       return [.followerHolds(member, leaderEpoch: epoch, held: held, logStart: partition.log.logEndOffset)]
-    case .followerAsked(var position):
+    case .followerAsked(var position, let offset):
       position.logStartOffset = partition.log.logEndOffset
-      return [.followerAsked(position)]
+      return [.followerAsked(position, differsAt: offset)]
     default: return [event]
     }
   }

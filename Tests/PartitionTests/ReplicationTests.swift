@@ -57,6 +57,18 @@ struct LeaderTests {
     }
   }
 
+  @Test("a last batch with the right epoch and another checksum is cut off, and does not count as held")
+  func otherLastBatch() throws {
+    var bench = try Bench(["min.insync.replicas": "1"])
+    _ = bench.lead(isr: [1, 2], replicas: 2)
+    _ = try bench.produce(1, [4, 6])
+    _ = bench.sync()
+    #expect(
+      bench.asks(2, end: 10, lastEpoch: 5, held: 10, differsAt: 4).followerAnswers
+        == [.diverged(epoch: LeaderEpoch(5), endOffset: Offset(4), acknowledged: .zero)])
+    #expect(bench.partition.highWatermark == .zero)
+  }
+
   @Test("a log with a leader epoch that nobody has led in is damaged, whatever its role would be", arguments: [1, 2])
   func epochFromNowhere(leader: Int32) throws {
     var bench = try Bench()

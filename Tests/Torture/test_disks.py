@@ -12,7 +12,7 @@ from Harness import stubs
 from Harness.cluster import until
 from Harness.stubs import broker, types
 from Torture.ailing import AilingDisk
-from Torture.machines import BROKERS, MACHINES, Machines
+from Torture.machines import BROKERS, MACHINES, Machines, every_pair
 
 TOPIC = "orders"
 PARTITIONS = 3
@@ -260,14 +260,42 @@ def test_a_flipped_bit_is_found_and_mended_from_the_others(cluster, is_leader):
     writer.verify()
 
 
-def flip_a_bit(cluster, machine, partition):
-    """Flips a bit in a closed segment of the partition's log, after the first batch."""
+def test_a_batch_that_was_never_replicated_does_not_pass_for_its_successor_by_a_flipped_epoch(cluster):
+    writer = cluster.prepare()
+    partition = cluster.leaders().index(2)
+    links = every_pair("broker-2", BROKERS)
+    cluster.cut(links)
+    # Too large for the journal, which would restore the bit.
+    records = [types.Record(value=b"lost" * 20_000)]
+    request = broker.ProduceRequest(topic=TOPIC, partition=partition, acks=broker.ACKS_LEADER, records=records)
+    segment = segments_of(cluster, "broker-2", partition)[-1]
+    position = segment.stat().st_size
+    lost = cluster.broker("broker-2").Produce(request, timeout=5).partitions[0]
+    cluster.kill("broker-2")
+    cluster.wait_until_led_elsewhere(2)
+    writer.write(partition)
+    assert (partition, lost.base_offset) in writer.acknowledged
+    with open(segment, "r+b") as file:
+        file.seek(position + 12)
+        file.write(cluster.partitions(TOPIC)[partition].leader_epoch.to_bytes(4, "big"))
+    cluster.join(links)
+    cluster.start("broker-2")
+    cluster.wait_until_equal()
+    writer.verify()
+
+
+def segments_of(cluster, machine, partition):
     topic = cluster.metadata().DescribeTopics(
         stubs.metadata.DescribeTopicsRequest(topics=[types.TopicReference(topic=TOPIC)]), timeout=5
     ).topics[0]
     digits = topic.topic_id.hex()
     name = "-".join([digits[:8], digits[8:12], digits[12:16], digits[16:20], digits[20:], str(partition)])
-    segments = sorted((cluster.folder(machine) / "data" / name).glob("*.log"))
+    return sorted((cluster.folder(machine) / "data" / name).glob("*.log"))
+
+
+def flip_a_bit(cluster, machine, partition):
+    """Flips a bit in a closed segment of the partition's log, after the first batch."""
+    segments = segments_of(cluster, machine, partition)
     assert len(segments) > 1, "nothing has been closed yet"
     with open(segments[0], "r+b") as file:
         place = os.path.getsize(segments[0]) // 2

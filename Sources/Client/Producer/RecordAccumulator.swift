@@ -157,9 +157,9 @@ struct RecordAccumulator {
     if let partition { return partition }
     let count = topics[topic].partitionCount
     if let key, count > 0 { return Model.partition(forKey: key, partitionCount: Int32(count)).rawValue }
-    // A record's numbers take at most 12 of the 36 bytes that they could, unless its batch is very large or very old.
     return topics[topic].sticky.partition(
-      forBytes: sizeMax - 24, batchBytes: topics[topic].limits.batchBytes - RecordBatchHeader.byteCount,
+      forBytes: sizeMax - RecordBatchBuilder.usualSlackBytes,
+      batchBytes: topics[topic].limits.batchBytes - RecordBatchHeader.byteCount,
       using: &generator)
   }
 

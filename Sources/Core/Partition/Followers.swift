@@ -5,9 +5,9 @@ internal import SegmentedLog
 extension Partition {
   /// Compares the follower's log with this one, using the leader epoch of its last batch.
   mutating func followerAsked(
-    _ position: ReplicaPosition, _ moment: Moment, into effects: inout [PartitionEffect]
+    _ position: ReplicaPosition, differsAt: Offset?, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    let answer = answer(to: position, moment.history)
+    let answer = answer(to: position, differsAt: differsAt, moment.history)
     effects.append(.answerFollower(position, answer))
     guard case .leader(var leadership) = role else { return }
     switch answer {
@@ -31,7 +31,7 @@ extension Partition {
     if case .leader(let leadership) = role { leadership.leastHeld } else { nil }
   }
 
-  private func answer(to position: ReplicaPosition, _ history: LogHistory) -> FollowerAnswer {
+  private func answer(to position: ReplicaPosition, differsAt: Offset?, _ history: LogHistory) -> FollowerAnswer {
     let epochs = history.epochs
     if let refusal = notLeader() ?? epochMismatch(position.leaderEpoch) { return .refused(refusal) }
     guard case .leader(let leadership) = role, leadership.replicas.contains(position.replica.broker) else {
@@ -67,13 +67,14 @@ extension Partition {
     guard own.epoch == lastEpoch, position.logEndOffset <= own.endOffset else {
       return .diverged(epoch: own.epoch, endOffset: own.endOffset, acknowledged: acknowledged)
     }
-    // The follower's last batch may claim an epoch that began only after it: no checksum covers that number.
+    // No checksum covers the epoch that the follower's last batch claims. It may have begun only after that batch, or
+    // have put another one there.
     if let earlier = epochs.epoch(at: position.logEndOffset - 1), earlier < lastEpoch,
       let own = epochs.end(of: earlier, logEndOffset: log.logEndOffset)
     {
       return .diverged(epoch: earlier, endOffset: own.endOffset, acknowledged: acknowledged)
     }
-    return agreed
+    return differsAt.map { .diverged(epoch: lastEpoch, endOffset: $0, acknowledged: acknowledged) } ?? agreed
   }
 
   /// Tells a follower to start over at this log's start, with the producers that its records will not reveal.

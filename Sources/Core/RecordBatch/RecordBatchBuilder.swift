@@ -51,6 +51,10 @@ public struct RecordBatchBuilder {
     }
   }
 
+  /// By how much `sizeMax` is too high, unless a batch is very large or very old: a record's numbers then take at most 12
+  /// of the 36 bytes that they could.
+  public static let usualSlackBytes = 24
+
   /// Adds a record. A nil key or value is Kafka's null.
   public mutating func append(
     key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, headers: [RecordHeader] = [], timestamp: Timestamp

@@ -1,5 +1,6 @@
 public import Bytes
 public import Model
+public import RecordBatch
 public import Runtime
 public import SegmentedLog
 
@@ -246,6 +247,15 @@ extension PartitionLog {
       guard case .lookUp(let search) = answer else { return completion(.success(answer)) }
       look(up: search) { completion($0.map { $0.map(LogReadAnswer.read) ?? .nothing }) }
     } catch { completion(.failure(error)) }
+  }
+
+  /// Finds the batch that contains `offset`, to compare it with another replica's. The result is nil if there is no
+  /// intact one, or if compaction may have changed it.
+  public func comparableBatch(containing offset: Offset, completion: @escaping (RecordBatchHeader?) -> Void) {
+    guard offset >= log.cleaned.comparedEnd,
+      case .lookUp(let search) = log.read(from: offset, bytesMax: 0, below: logEndOffset, deleted: true, checked: true)
+    else { return completion(nil) }
+    look(search.firstHeader) { completion(try? $0.get()) }
   }
 
   /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none. Fails with `closed` if

@@ -27,11 +27,15 @@ func fuzzReplication(_ bytes: UnsafeRawBufferPointer) {
 
 private func check(_ position: NewswireInternalV1.ReplicaPosition) {
   guard let word = try? FollowerWord(position, of: member) else { return }
-  guard word.creditBytes >= 0 else { fatalError("a credit of \(word.creditBytes)") }
-  guard case .asks(let asked) = word.matter else { return }
-  let again = try? FollowerWord(asked.wire(word.place, creditBytes: word.creditBytes), of: member)
-  guard let again, again.place == word.place, again.creditBytes == word.creditBytes, case .asks(asked) = again.matter
-  else { fatalError("a question changes when it is written: \(asked)") }
+  switch word.matter {
+  case .asks(let asked):
+    let wire = asked.position.wire(word.place, creditBytes: asked.creditBytes, lastChecksum: asked.lastChecksum)
+    guard asked.creditBytes >= 0, let again = try? FollowerWord(wire, of: member), again.place == word.place,
+      case .asks(asked) = again.matter
+    else { fatalError("a question is invalid, or changes when it is written: \(asked)") }
+  case .tells(_, _, _, let credit): if credit < 0 { fatalError("a credit of \(credit)") }
+  case .stops: break
+  }
 }
 
 private func check(_ response: NewswireInternalV1.ReplicateResponse) {

@@ -200,7 +200,10 @@ extension SegmentScanner {
     case .invalid(let words): finding = words
     case .batch(let header):
       // With all of the batch in the window, the caller uses the very bytes that are verified. A larger size may be corrupt.
-      if header.sizeInBytes <= 8 << 20 { try withBytes(at: place.position, count: header.sizeInBytes) { _ in } }
+      let plausibleBytesMax = 8 << 20
+      if header.sizeInBytes <= plausibleBytesMax {
+        try withBytes(at: place.position, count: header.sizeInBytes) { _ in }
+      }
       let isKnown = place.offset >= epochs.entries.first?.startOffset ?? .zero
       if isKnown, header.leaderEpoch != epochs.epoch(at: header.baseOffset) {
         finding = "the record batch with offset \(place.offset) states a leader epoch that it was not written in"

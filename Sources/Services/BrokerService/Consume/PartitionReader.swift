@@ -14,8 +14,10 @@ enum ConsumeStart: Sendable {
   case beginning
   case end
 
-  /// True if the end of the partition has to be known.
-  var needsEnd: Bool { if case .end = self { true } else { false } }
+  var isEnd: Bool { if case .end = self { true } else { false } }
+
+  /// True if the end of the partition has to be known. A search by time that finds nothing starts there, too.
+  var needsEnd: Bool { if case .timestamp = self { true } else { isEnd } }
 }
 
 /// A reader's options.
@@ -102,11 +104,9 @@ final class PartitionReader {
     completion: @escaping (Result<PartitionReader, Refusal>) -> Void
   ) {
     let log = partition.log
-    // A search by time that finds nothing starts at the end, too.
-    let needsEnd = if case .timestamp = start { true } else { start.needsEnd || wishes.untilEnd }
     do throws(Refusal) {
       let bounds = try partition.state.offsets(
-        leaderEpoch: wishes.leaderKnownAs, mayFollow: wishes.mayFollow, isComplete: needsEnd)
+        leaderEpoch: wishes.leaderKnownAs, mayFollow: wishes.mayFollow, isComplete: start.needsEnd || wishes.untilEnd)
       func make(_ position: Offset) -> PartitionReader {
         let end = wishes.untilEnd ? previousEnd ?? bounds.limit : nil
         return PartitionReader(partition, from: position, until: end, wishes, wake: wake)

@@ -48,6 +48,7 @@ final class LocalPartition {
   private var readAsFollower: Instant?
   /// True while it does not follow its leader, because its disk hangs.
   private var isSuspended = false
+  var lastBatch: LastBatch
   private static let readersPatience = Duration.seconds(30)
   /// It is visited every turn for this many turns after an event, unless it is the only replica.
   private static let restlessTurns = 3
@@ -63,6 +64,7 @@ final class LocalPartition {
   ) {
     self.folder = folder
     self.lane = lane
+    lastBatch = opened.report.scannedBytes > 0 ? .unread : .trusted
     log = PartitionLog(opened, on: lane.disk)
     state = Partition(
       id: assignment.place, topic: assignment.topic, broker: broker, configuration: assignment.configuration,
@@ -260,7 +262,7 @@ final class LocalPartition {
       readers?.callPaced(on: loop)
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
-    case .askLeader(let leader, let position): if !isSuspended { lane.replication.ask(leader, position, for: self) }
+    case .askLeader(let leader, let position): if !isSuspended { ask(leader, position) }
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
     case .syncLog: log.syncNow()
@@ -290,6 +292,7 @@ final class LocalPartition {
       lane.metrics.bytesIn.add(bytes.count)
       lane.writtenBytes += bytes.count
       appendTurn = lane.visitTurn
+      lastBatch = .trusted
     } catch {
       logProgressed(error)
     }
@@ -401,7 +404,9 @@ final class LocalPartition {
   // MARK: Followers and their leader
 
   /// Takes a follower's position. The answer goes out through the lane's replication.
-  func followerAsked(_ position: ReplicaPosition) { handle(.followerAsked(position)) }
+  func followerAsked(_ position: ReplicaPosition, differsAt: Offset? = nil) {
+    handle(.followerAsked(position, differsAt: differsAt))
+  }
 
   /// Notes that a follower holds everything from `logStart` up to `held`.
   func followerHolds(_ replica: InSyncSet.Member, _ epoch: LeaderEpoch, _ held: Offset, from logStart: Offset) {
@@ -419,6 +424,7 @@ final class LocalPartition {
 
   /// Takes the leader's answer to the position that this replica reported.
   func leaderAnswered(_ position: ReplicaPosition, _ answer: FollowerAnswer) {
+    if case .agreed = answer { lastBatch = .trusted }
     handle(.leaderAnswered(to: position, answer))
   }
 
@@ -464,6 +470,7 @@ final class LocalPartition {
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
   private func logCut(_ result: Result<Void, LogFailure>) {
+    if lastBatch != .trusted { lastBatch = .unread }
     switch result {
     case .success: handle(.logCut(log.ends))
     case .failure(let failure) where failure.isPassing:

@@ -34,8 +34,8 @@ final class FollowerFeeder {
   private let quota: CatchUpQuota
   private var feed = FollowerFeed()
   private var fed: [TopicPartition: Fed] = [:]
-  /// The credit of partitions whose requests have not been answered yet.
-  private var asking: [TopicPartition: Int] = [:]
+  /// The questions that have not been answered yet.
+  private var asking: [TopicPartition: FollowerQuestion] = [:]
   private var effects: [FeedEffect] = []
   private var outgoing: [NewswireInternalV1.ReplicateResponse] = []
   private var timer: (timer: LoopTimer, at: Instant)?
@@ -52,22 +52,22 @@ final class FollowerFeeder {
 
   var member: InSyncSet.Member { outlet.member }
 
-  /// The credit that the follower gave with its pending request for this partition, in bytes.
-  func creditAsked(_ place: TopicPartition) -> Int { asking[place] ?? 0 }
+  /// The follower's question about this partition, while it has no answer.
+  func question(about place: TopicPartition) -> FollowerQuestion? { asking[place] }
 
   // MARK: Events
 
-  /// Notes that the follower has asked about a partition. It will take `creditBytes` if the logs agree.
-  func asked(_ place: TopicPartition, creditBytes: Int) {
+  /// Notes that the follower has asked about a partition.
+  func asked(_ question: FollowerQuestion, about place: TopicPartition) {
     drop(place)
-    asking[place] = creditBytes
+    asking[place] = question
   }
 
   /// Sends the answer to the follower, and starts sending the log if both agree.
   func answer(
     _ position: ReplicaPosition, _ answer: FollowerAnswer, of place: TopicPartition, _ partition: LocalPartition?
   ) {
-    let credit = asking.removeValue(forKey: place)
+    let credit = asking.removeValue(forKey: place)?.creditBytes
     // Thousands ask at once, and a dictionary never shrinks.
     if asking.isEmpty { asking = [:] }
     outgoing.append(NewswireInternalV1.ReplicateResponse(place, position, answer))

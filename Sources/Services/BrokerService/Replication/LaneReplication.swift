@@ -2,6 +2,7 @@ internal import ClusterMetadata
 internal import DiskIO
 internal import Model
 internal import Partition
+internal import RecordBatch
 internal import Runtime
 internal import Transport
 
@@ -19,8 +20,7 @@ final class LaneReplication: DeferredWork {
   private struct EarlyQuestion {
     let place: TopicPartition
     let feeder: FollowerFeeder
-    let position: ReplicaPosition
-    let creditBytes: Int
+    let question: FollowerQuestion
   }
 
   private unowned let lane: BrokerLane
@@ -52,14 +52,14 @@ final class LaneReplication: DeferredWork {
   // MARK: Replicas that follow
 
   /// Sends a replica's position to its leader, which will answer whether their logs agree.
-  func ask(_ leader: BrokerID, _ position: ReplicaPosition, for partition: LocalPartition) {
+  func ask(_ leader: BrokerID, _ position: ReplicaPosition, lastChecksum: UInt32?, for partition: LocalPartition) {
     guard !isClosed else { return }
     let place = partition.place
     if let before = leaders[place], before != leader { leave(before, place) }
     leaders[place] = leader
     let link = links[leader] ?? LeaderLink(to: leader, from: lane, settings)
     links[leader] = link
-    link.ask(position, for: partition)
+    link.ask(position, lastChecksum: lastChecksum, for: partition)
   }
 
   /// Tells the leader what a replica holds.
@@ -148,10 +148,10 @@ final class LaneReplication: DeferredWork {
     guard let feeder = feeders[ObjectIdentifier(outlet)], !isClosed else { return }
     for word in words where !isOvertaken(feeder, word.place) {
       switch word.matter {
-      case .asks(let position): asked(word.place, position, word.creditBytes, feeder)
-      case .tells(let epoch, let held, let logStart):
+      case .asks(let question): asked(question, about: word.place, feeder)
+      case .tells(let epoch, let held, let logStart, let creditBytes):
         lane.replica(of: word.place)?.followerHolds(feeder.member, epoch, held, from: logStart)
-        feeder.creditGiven(word.place, word.creditBytes)
+        feeder.creditGiven(word.place, creditBytes)
       case .stops: stop(word.place, feeder)
       }
     }
@@ -165,15 +165,25 @@ final class LaneReplication: DeferredWork {
     } ?? false
   }
 
-  private func asked(
-    _ place: TopicPartition, _ position: ReplicaPosition, _ creditBytes: Int, _ feeder: FollowerFeeder
-  ) {
+  private func asked(_ question: FollowerQuestion, about place: TopicPartition, _ feeder: FollowerFeeder) {
+    // A follower repeats its question while the disk is being read for it.
+    guard feeder.question(about: place) != question else { return }
     stop(place, feeder)
-    feeder.asked(place, creditBytes: creditBytes)
+    feeder.asked(question, about: place)
     followers[place, default: []].append(feeder)
-    if let partition = lane.replica(of: place) { return partition.followerAsked(position) }
-    let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
-    refused(place, position, refusal, creditBytes, feeder, nil)
+    let position = question.position
+    guard let partition = lane.replica(of: place) else {
+      let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
+      return refused(place, position, refusal, feeder, nil)
+    }
+    // Only a leader's log cannot be cut while it is read.
+    guard let checksum = question.lastChecksum, partition.state.leaderEpoch == position.leaderEpoch else {
+      return partition.followerAsked(position)
+    }
+    partition.log.comparableBatch(containing: position.logEndOffset - 1) { [self] own in
+      guard feeder.question(about: place) == question, !isOvertaken(feeder, place) else { return }
+      partition.followerAsked(position, differsAt: own?.checksum == checksum ? nil : own?.baseOffset)
+    }
   }
 
   private func stop(_ place: TopicPartition, _ feeder: FollowerFeeder) {
@@ -188,7 +198,7 @@ final class LaneReplication: DeferredWork {
     let place = partition.place
     guard let feeder = followers[place]?.last(where: { $0.member == position.replica }) else { return }
     if case .refused(let refusal) = answer {
-      refused(place, position, refusal, feeder.creditAsked(place), feeder, partition)
+      refused(place, position, refusal, feeder, partition)
     } else {
       // A follower's process uses only its newest stream for a partition.
       for other in followers[place] ?? [] where other !== feeder && other.member.broker == feeder.member.broker {
@@ -204,14 +214,15 @@ final class LaneReplication: DeferredWork {
   /// Sends a refusal. If this broker just does not know yet that it leads, the request is kept and answered again
   /// later.
   private func refused(
-    _ place: TopicPartition, _ position: ReplicaPosition, _ refusal: Refusal, _ creditBytes: Int,
-    _ feeder: FollowerFeeder, _ partition: LocalPartition?
+    _ place: TopicPartition, _ position: ReplicaPosition, _ refusal: Refusal, _ feeder: FollowerFeeder,
+    _ partition: LocalPartition?
   ) {
+    let question = feeder.question(about: place)
     feeder.answer(position, .refused(refusal), of: place, partition)
+    guard let question else { return }
     switch refusal.reason {
     case .notLeader, .leaderNotAvailable, .unknownLeaderEpoch:
-      early[place, default: []].append(
-        EarlyQuestion(place: place, feeder: feeder, position: position, creditBytes: creditBytes))
+      early[place, default: []].append(EarlyQuestion(place: place, feeder: feeder, question: question))
     default: break
     }
   }
@@ -263,8 +274,8 @@ final class LaneReplication: DeferredWork {
   private func askEarlyQuestions() {
     let questions = ripe
     ripe = []
-    for question in questions where !question.feeder.isOver && !isOvertaken(question.feeder, question.place) {
-      asked(question.place, question.position, question.creditBytes, question.feeder)
+    for early in questions where !early.feeder.isOver && !isOvertaken(early.feeder, early.place) {
+      asked(early.question, about: early.place, early.feeder)
     }
   }
 }

@@ -7,14 +7,23 @@ internal import SegmentedLog
 
 // The encoding of positions, answers and deliveries between brokers.
 
+/// A follower's question whether its log agrees with the leader's.
+struct FollowerQuestion: Equatable, Sendable {
+  let position: ReplicaPosition
+  /// The checksum of its last batch, if that is to be compared too.
+  let lastChecksum: UInt32?
+  /// How many bytes it will take if the logs agree.
+  let creditBytes: Int
+}
+
 /// A follower's message about one partition.
 struct FollowerWord: Sendable {
   /// The kind of message.
   enum Matter: Sendable {
     /// Asks whether the logs agree.
-    case asks(ReplicaPosition)
-    /// Reports what it holds in a leader epoch, and where its log starts.
-    case tells(LeaderEpoch, held: Offset, logStart: Offset)
+    case asks(FollowerQuestion)
+    /// Reports what it holds in a leader epoch, where its log starts, and how many more bytes it will take.
+    case tells(LeaderEpoch, held: Offset, logStart: Offset, creditBytes: Int)
     /// Stops following the partition.
     case stops
   }
@@ -23,8 +32,6 @@ struct FollowerWord: Sendable {
 
   let place: TopicPartition
   let matter: Matter
-  /// How many more bytes the follower will take.
-  let creditBytes: Int
 
   /// Decodes a message from `member`. Throws if it is invalid.
   init(_ wire: NewswireInternalV1.ReplicaPosition, of member: InSyncSet.Member) throws(Refusal) {
@@ -37,14 +44,17 @@ struct FollowerWord: Sendable {
     else {
       throw Refusal(.invalidRequest, "the position in partition \(place) is invalid", field: "positions")
     }
-    creditBytes = Int(wire.creditBytes)
+    let creditBytes = Int(wire.creditBytes)
     if wire.stop {
       matter = .stops
     } else if wire.asks {
-      matter = .asks(ReplicaPosition(wire, of: member))
+      matter = .asks(
+        FollowerQuestion(
+          position: ReplicaPosition(wire, of: member), lastChecksum: wire.lastChecksum, creditBytes: creditBytes))
     } else {
       matter = .tells(
-        LeaderEpoch(wire.leaderEpoch), held: Offset(wire.heldOffset), logStart: Offset(wire.logStartOffset))
+        LeaderEpoch(wire.leaderEpoch), held: Offset(wire.heldOffset), logStart: Offset(wire.logStartOffset),
+        creditBytes: creditBytes)
     }
   }
 }
@@ -66,11 +76,13 @@ extension ReplicaPosition {
   }
 
   /// Encodes the position as a request to compare logs.
-  func wire(_ place: TopicPartition, creditBytes: Int = 0) -> NewswireInternalV1.ReplicaPosition {
+  func wire(_ place: TopicPartition, creditBytes: Int = 0, lastChecksum: UInt32? = nil)
+    -> NewswireInternalV1.ReplicaPosition
+  {
     NewswireInternalV1.ReplicaPosition(
       topicID: place.topic.bytes, partition: place.partition.rawValue, leaderEpoch: leaderEpoch.rawValue,
       logEndOffset: logEndOffset.rawValue, lastEpoch: lastEpoch?.rawValue, heldOffset: heldOffset.rawValue,
-      logStartOffset: logStartOffset.rawValue, creditBytes: Int64(creditBytes), asks: true)
+      logStartOffset: logStartOffset.rawValue, creditBytes: Int64(creditBytes), asks: true, lastChecksum: lastChecksum)
   }
 }
 
