@@ -26,8 +26,9 @@ WIDE = 2000
 def cluster(tmp_path_factory):
     """Its services have one loop each, so whatever holds up a loop holds up everybody."""
     with Cluster(tmp_path_factory.mktemp("cluster"), environment={"NEWSWIRE_LOOPS": "1"}) as running:
-        running.create_topic("wide", WIDE)
+        # Logs are made in the order of their topics.
         running.create_topic("calm")
+        running.create_topic("wide", WIDE)
         yield running
 
 

@@ -272,16 +272,18 @@ def test_readers_are_not_misled_by_a_leader_that_does_not_know_its_end_yet(clust
 def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated):
     leader = partition(cluster, replicated).leader_id
     stub = cluster.broker(next(number for number in BROKERS if number != leader))
+    request = broker.ProduceRequest(topic=replicated, partition=0, records=[types.Record(value=b"?")])
+    # All replicas have their logs then.
+    stub.Produce(request, timeout=30)
     process = cluster.pid(f"broker-{leader}")
     suspend(process)
     try:
-        written = stub.Produce.future(
-            broker.ProduceRequest(topic=replicated, partition=0, records=[types.Record(value=b"?")]), timeout=30)
+        written = stub.Produce.future(request, timeout=30)
         place = broker.ListOffsetsPartition(topic=replicated, partition=0, latest=True)
         asked = stub.ListOffsets.future(broker.ListOffsetsRequest(partitions=[place]), timeout=30)
         until("another leader", lambda: moved(cluster, replicated, leader), 30)
         # Much sooner than a lost connection is noticed.
-        assert asked.result(2.5).partitions[0].offset == 0
+        assert asked.result(2.5).partitions[0].offset == 1
         assert stubs.reason(written.exception(2.5)) == "OUTCOME_UNKNOWN"
     finally:
         os.kill(process, signal.SIGCONT)

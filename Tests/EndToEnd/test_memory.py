@@ -7,10 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from Harness import kafka
 from Harness.cluster import Cluster, programs, resident_bytes, until
 from Harness.stubs import broker, types
-from Torture.ailing import AilingDisk
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
 
@@ -74,31 +72,3 @@ def test_what_a_load_has_taken_is_given_back(tmp_path):
             assert is_written(client.Produce(request("written", 1, 50_000), timeout=60))
         for channel in channels:
             channel.close()
-
-
-@pytest.mark.parametrize("stalls", ["never", "while the logs are created", "under load"])
-def test_writers_that_are_faster_than_the_disk_are_slowed_down_and_not_refused(tmp_path, stalls):
-    batch = kafka.encode([kafka.Record(os.urandom(1000))] * 1000)
-    disk = AilingDisk(tmp_path / "broker-1")
-    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "32MiB", **disk.environment}
-    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
-
-        def stall():
-            disk.fail("sync hang")
-            threading.Timer(3, disk.work).start()
-
-        def requests(number):
-            for turn in range(100):
-                if stalls == "under load" and (number, turn) == (0, 10):
-                    stall()
-                yield broker.ProduceRequest(topic="written", partition=number % 6, batches=batch)
-
-        def write(number):
-            with cluster.connect() as channel:
-                return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(requests(number), timeout=120)))
-
-        if stalls == "while the logs are created":
-            stall()
-        with ThreadPoolExecutor(8) as threads:
-            cluster.create_topic("written", 6)
-            assert list(threads.map(write, range(8))) == [100] * 8

@@ -27,7 +27,9 @@ private final class ScriptedCoordinator: MembershipCalls {
     return try answer.get()
   }
 
-  func heartbeat(epoch: Int64, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws -> MembershipReply {
+  func heartbeat(_ grant: MembershipGrant, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws
+    -> MembershipReply
+  {
     let answer: Result<MembershipReply, Refusal> = state.withLock { state in
       state.wishes.append(wantsShutdown)
       guard !state.heartbeats.isEmpty else {
@@ -43,7 +45,8 @@ private func grant(
   _ epoch: Int64, heartbeatInterval: Duration = .milliseconds(1)
 ) -> Result<MembershipGrant, Refusal> {
   .success(
-    MembershipGrant(epoch: epoch, cluster: UUID128(high: 1, low: 1), heartbeatInterval: heartbeatInterval))
+    MembershipGrant(
+      epoch: epoch, cluster: UUID128(high: 1, low: 1), heartbeatInterval: heartbeatInterval, lease: .seconds(5)))
 }
 
 @Suite("Membership")

@@ -11,7 +11,8 @@ struct EarlyWritesTests {
   private func write(_ producer: Int64, _ sequence: Int32, until: Int64 = 100) -> EarlyWrites.Write {
     EarlyWrites.Write(
       append: LocalPartition.Append(
-        write: BatchesToAppend(batches: .none, headers: [], acks: .all, leaderEpoch: nil), until: Instant(until)),
+        write: BatchesToAppend(batches: .none, headers: [], acks: .all, leaderEpoch: nil), arrived: Instant(0),
+        until: Instant(until)),
       producer: ProducerStamp(id: ProducerID(producer), epoch: ProducerEpoch(0), baseSequence: sequence),
       refusal: Refusal(.outOfOrderSequence, "a test says so"))
   }
@@ -39,6 +40,16 @@ struct EarlyWritesTests {
     #expect(late.map(\.append.until) == [Instant(10), Instant(20)])
     let rest = early.takeAll()
     #expect(rest.map(\.append.until) == [Instant(30)])
+  }
+
+  @Test(
+    "they wait for longer while the broker delays the missing ones, but not for ever", arguments: [(3, 4), (60, 11)])
+  func prolonged(at seconds: Int, until expected: Int) {
+    var early = EarlyWrites()
+    _ = early.add(write(1, 5))
+    early.prolong(at: Instant(0) + .seconds(seconds))
+    let all = early.takeAll()
+    #expect(all.map(\.append.until) == [Instant(0) + .seconds(expected)])
   }
 
   @Test("no more wait than there is room for")

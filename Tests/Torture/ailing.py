@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import threading
 from pathlib import Path
 
 from Harness.cluster import ROOT
@@ -35,6 +36,11 @@ class AilingDisk:
         beside = self.control.with_suffix(".new")
         beside.write_text(words)
         os.replace(beside, self.control)
+
+    def stall(self, seconds):
+        """Makes syncs wait for a while from now on."""
+        self.fail("sync hang")
+        threading.Timer(seconds, self.work).start()
 
     def work(self):
         self.control.unlink(missing_ok=True)

@@ -316,7 +316,7 @@ struct HTTP2SessionTests {
     #expect(kept.bytes > 30_000)
   }
 
-  @Test("large messages count towards the budget while they are held, and only exempt streams may exceed it")
+  @Test("large messages count towards the budget while they are held, but for those of exempt streams")
   func budget() async {
     // The budget belongs to the process, so this needs one of its own.
     await #expect(processExitsWith: .success) {
@@ -332,7 +332,7 @@ struct HTTP2SessionTests {
         pair.pump()
       }
       #expect(pair.server.requests.map(\.handler.messages.count) == [1, 0, 1])
-      #expect(MemoryBudget.received.heldBytes == 200_000)
+      #expect(MemoryBudget.received.heldBytes == 100_000)
       held = []
       #expect(MemoryBudget.received.heldBytes == 0)
     }

@@ -9,7 +9,7 @@ internal import Transport
 
 /// Registers a broker with the coordinator and renews its lease.
 struct BrokerMembership: MembershipCalls {
-  private static let timeout = Duration.seconds(3)
+  private static let registrationTimeout = Duration.seconds(3)
   private static let clockToleranceMs: Int64 = 10_000
   let coordinators: Channel
   let name: NodeName
@@ -39,7 +39,7 @@ struct BrokerMembership: MembershipCalls {
     let response = try await answer {
       try await coordinators.unary(
         NewswireInternalV1.BrokerLifecycle.registerBroker, request,
-        options: CallOptions(timeout: Self.timeout, waitForReady: true))
+        options: CallOptions(timeout: Self.registrationTimeout, waitForReady: true))
     }
     folders.note(incarnation, epoch: response.brokerEpoch, health)
     health.registered()
@@ -54,12 +54,15 @@ struct BrokerMembership: MembershipCalls {
           + "mounted?", ["folder": "\(UUID128(bytes: id)?.description ?? "")"])
     }
     return try MembershipGrant(
-      epoch: response.brokerEpoch, cluster: response.clusterID, heartbeatIntervalMs: response.heartbeatIntervalMs)
+      epoch: response.brokerEpoch, cluster: response.clusterID, heartbeatIntervalMs: response.heartbeatIntervalMs,
+      leaseMs: response.leaseMs)
   }
 
-  func heartbeat(epoch: Int64, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws -> MembershipReply {
+  func heartbeat(_ grant: MembershipGrant, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws
+    -> MembershipReply
+  {
     let request = NewswireInternalV1.BrokerHeartbeatRequest(
-      brokerID: name.number ?? 0, brokerEpoch: epoch, metadataOffset: min(metadataEnd, progress.end).rawValue,
+      brokerID: name.number ?? 0, brokerEpoch: grant.epoch, metadataOffset: min(metadataEnd, progress.end).rawValue,
       wantShutdown: wantsShutdown, failedFolderIDs: health.failedFolders.map(\.bytes),
       fullFolderIDs: health.fullFolders.map(\.bytes), damagedLogs: health.damagedLogs,
       partitionSizes: sizes.takeNews().sorted { $0.key < $1.key }.map { place, size in
@@ -69,7 +72,8 @@ struct BrokerMembership: MembershipCalls {
     let sent = monotonicNow()
     let response = try await answer {
       try await coordinators.unary(
-        NewswireInternalV1.BrokerLifecycle.brokerHeartbeat, request, options: CallOptions(timeout: Self.timeout))
+        NewswireInternalV1.BrokerLifecycle.brokerHeartbeat, request,
+        options: CallOptions(timeout: grant.heartbeatTimeout))
     }
     compareClocks(response.timeMs, sentAt: sent)
     if response.fenced {

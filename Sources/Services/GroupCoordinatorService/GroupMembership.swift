@@ -9,7 +9,7 @@ internal import Transport
 
 /// Registers a group coordinator with the coordinator and renews its lease.
 final class GroupMembershipCalls: MembershipCalls {
-  private static let timeout = Duration.seconds(3)
+  private static let registrationTimeout = Duration.seconds(3)
 
   private let environment: NodeEnvironment
   private let coordinators: Channel
@@ -38,20 +38,23 @@ final class GroupMembershipCalls: MembershipCalls {
     let response = try await keepingLease(\.leaseMs) { [coordinators] in
       try await coordinators.unary(
         NewswireInternalV1.GroupLifecycle.registerGroupCoordinator, request,
-        options: CallOptions(timeout: Self.timeout, waitForReady: true))
+        options: CallOptions(timeout: Self.registrationTimeout, waitForReady: true))
     }
     return try MembershipGrant(
-      epoch: response.nodeEpoch, cluster: response.clusterID, heartbeatIntervalMs: response.heartbeatIntervalMs)
+      epoch: response.nodeEpoch, cluster: response.clusterID, heartbeatIntervalMs: response.heartbeatIntervalMs,
+      leaseMs: response.leaseMs)
   }
 
-  func heartbeat(epoch: Int64, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws -> MembershipReply {
+  func heartbeat(_ grant: MembershipGrant, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws
+    -> MembershipReply
+  {
     let request = NewswireInternalV1.GroupCoordinatorHeartbeatRequest(
-      nodeID: environment.name.number ?? 0, nodeEpoch: epoch, metadataOffset: metadataEnd.rawValue,
+      nodeID: environment.name.number ?? 0, nodeEpoch: grant.epoch, metadataOffset: metadataEnd.rawValue,
       wantShutdown: wantsShutdown)
     let response = try await keepingLease(\.leaseMs) { [coordinators] in
       try await coordinators.unary(
         NewswireInternalV1.GroupLifecycle.groupCoordinatorHeartbeat, request,
-        options: CallOptions(timeout: Self.timeout))
+        options: CallOptions(timeout: grant.heartbeatTimeout))
     }
     return MembershipReply(isActive: !wantsShutdown, mayShutDown: response.mayShutDown)
   }

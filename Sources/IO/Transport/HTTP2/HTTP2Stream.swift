@@ -41,7 +41,7 @@ final class HTTP2Stream {
   private(set) var isPaused = false
   /// True while the handler is not done with the last message. Not even the end is delivered then.
   private var isHeld = false
-  /// False if its messages are accepted even when the process's budget for them is used up.
+  /// False if the process's budget for received messages neither limits nor counts those of this stream.
   var heedsBudget = true
   private var isWanted: Bool { !isPaused && !isHeld }
 

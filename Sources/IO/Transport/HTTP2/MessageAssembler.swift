@@ -65,10 +65,8 @@ struct MessageAssembler {
     if count > 0, let storage, let source = bytes.baseAddress {
       let place = storage.base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
-      if length >= MessageMemory.pooledBytesMin {
-        guard !heedsBudget || MemoryBudget.received.hasRoom(for: count) else {
-          return .refused(.overBudget(announced: length))
-        }
+      if length >= MessageMemory.pooledBytesMin, heedsBudget {
+        guard MemoryBudget.received.hasRoom(for: count) else { return .refused(.overBudget(announced: length)) }
         MessageMemory.shared.charge(storage, count)
       }
       filled += count

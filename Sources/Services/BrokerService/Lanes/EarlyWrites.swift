@@ -10,7 +10,7 @@ internal import RecordBatch
 struct EarlyWrites {
   /// A write that is too early, with the refusal to send if the missing writes do not arrive.
   struct Write {
-    let append: LocalPartition.Append
+    var append: LocalPartition.Append
     let producer: ProducerStamp
     let refusal: Refusal
 
@@ -20,6 +20,8 @@ struct EarlyWrites {
 
   /// How long a write waits. Checked a few times a second.
   static let patience = Duration.seconds(1)
+  /// How much longer it waits at most, if the broker itself delays the missing writes.
+  private static let extraPatience = Duration.seconds(10)
   /// The maximum number of waiting writes per partition.
   private static let countMax = 64
 
@@ -36,6 +38,13 @@ struct EarlyWrites {
 
   /// Removes and returns the writes of one producer, in sequence order.
   mutating func take(of producer: ProducerID) -> [Write] { take { $0.producer.id == producer } }
+
+  /// Lets all writes wait anew, because the missing ones may be on a connection that is not being read.
+  mutating func prolong(at now: Instant) {
+    for index in waiting.indices {
+      waiting[index].append.until = min(now, waiting[index].append.arrived + Self.extraPatience) + Self.patience
+    }
+  }
 
   /// Removes and returns the writes that have waited long enough.
   mutating func takeLate(at now: Instant) -> [Write] { take { $0.append.until <= now } }

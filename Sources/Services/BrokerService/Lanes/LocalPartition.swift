@@ -29,6 +29,7 @@ final class LocalPartition {
     var write: BatchesToAppend?
     var caller: (any AppendCaller)?
     var part = 0
+    var arrived = Instant(.min)
     /// How long it may wait for earlier writes of the same producer.
     var until = Instant(.min)
   }
@@ -132,7 +133,10 @@ final class LocalPartition {
 
   /// Appends all of the batches or none, and answers as `acks` demands. The batches' bytes are kept, not copied.
   func append(_ write: BatchesToAppend, at now: Timestamp, for caller: any AppendCaller, part: Int = 0) {
-    add(Append(write: write, caller: caller, part: part, until: loop.now + EarlyWrites.patience), at: now)
+    let arrived = loop.now
+    add(
+      Append(write: write, caller: caller, part: part, arrived: arrived, until: arrived + EarlyWrites.patience), at: now
+    )
   }
 
   /// Begins an append. If the log grew, retries writes of the same producer that had arrived too early.
@@ -306,6 +310,7 @@ final class LocalPartition {
     log.mend()
     chooseCaching()
     suspendWhileHanging()
+    if !early.isEmpty, WritePace(of: self).mustWait { early.prolong(at: loop.now) }
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
     // Their callers have been answered. Retries would pile up here while too few replicas are in sync.

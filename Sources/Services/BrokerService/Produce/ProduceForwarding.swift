@@ -103,6 +103,8 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
+    // The leader slows down its own clients instead of refusing them, but not a broker.
+    if refusal?.reason == .resourceExhausted { return true }
     guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
     // Too few replicas at the new leader: the records may still be in the old leader's log, and come back with it.
     return CallRouting.isPassing(error) || refusal?.reason == .outcomeUnknown

@@ -15,15 +15,19 @@ struct WritePace: Sendable {
   private let health: DiskHealth
   private let folder: UUID128
 
-  /// Nil if the caller of `write` need not be considered.
-  init?(for write: borrowing BatchesToAppend, to partition: LocalPartition) {
-    let log = partition.log
-    guard log.waitingBytes >= Self.backlogBytesMin, write.batches.reduce(0, { $0 + $1.count }) >= Self.writeBytesMin
-    else { return nil }
-    backlog = log.backlog
-    bytesMax = log.waitingBytesMax
+  init(of partition: LocalPartition) {
+    backlog = partition.log.backlog
+    bytesMax = partition.log.waitingBytesMax
     health = partition.lane.health
     folder = partition.folder
+  }
+
+  /// Nil if the caller of `write` need not be considered.
+  init?(for write: borrowing BatchesToAppend, to partition: LocalPartition) {
+    guard partition.log.waitingBytes >= Self.backlogBytesMin,
+      write.batches.reduce(0, { $0 + $1.count }) >= Self.writeBytesMin
+    else { return nil }
+    self.init(of: partition)
   }
 
   /// True from half of the limit on, which leaves room for what is under way. Earlier if all disks together take much

@@ -42,10 +42,11 @@ public func answer<R>(_ call: () async throws -> R) async throws -> R {
 
 extension MembershipGrant {
   /// Decodes the grant in the coordinator's message.
-  public init(epoch: Int64, cluster: [UInt8], heartbeatIntervalMs: Int32) throws {
-    guard let id = UUID128(bytes: cluster), heartbeatIntervalMs > 0 else {
+  public init(epoch: Int64, cluster: [UInt8], heartbeatIntervalMs: Int32, leaseMs: Int32) throws {
+    guard let id = UUID128(bytes: cluster), heartbeatIntervalMs > 0, leaseMs > 0 else {
       throw Status(.internal, "the coordinator's answer to a registration is malformed")
     }
-    self.init(epoch: epoch, cluster: id, heartbeatInterval: .milliseconds(heartbeatIntervalMs))
+    self.init(
+      epoch: epoch, cluster: id, heartbeatInterval: .milliseconds(heartbeatIntervalMs), lease: .milliseconds(leaseMs))
   }
 }

@@ -7,8 +7,9 @@ internal import Synchronization
 public protocol MembershipCalls: Sendable {
   /// Registers this process with the coordinator.
   func register() async throws -> MembershipGrant
-  /// Renews the lease of the registration with this epoch.
-  func heartbeat(epoch: Int64, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws -> MembershipReply
+  /// Renews the lease of the registration.
+  func heartbeat(_ grant: MembershipGrant, metadataEnd: MetadataOffset, wantsShutdown: Bool) async throws
+    -> MembershipReply
 }
 
 /// A registration granted by the coordinator.
@@ -19,12 +20,16 @@ public struct MembershipGrant: Hashable, Sendable {
   public let cluster: UUID128
   /// How often the node must send a heartbeat.
   public let heartbeatInterval: Duration
+  /// How long to wait for the answer to one. A coordinator whose disk stalls holds it back, and the next heartbeat must
+  /// still arrive within the lease.
+  public let heartbeatTimeout: Duration
 
   /// A registration with the given epoch.
-  public init(epoch: Int64, cluster: UUID128, heartbeatInterval: Duration) {
+  public init(epoch: Int64, cluster: UUID128, heartbeatInterval: Duration, lease: Duration) {
     self.epoch = epoch
     self.cluster = cluster
     self.heartbeatInterval = heartbeatInterval
+    heartbeatTimeout = min(.seconds(3), lease / 2)
   }
 }
 
@@ -135,8 +140,7 @@ public final class Membership: Sendable {
     while !Task.isCancelled, !state.withLock({ $0.isOver }) {
       let wantsShutdown = state.withLock { $0.wantsShutdown }
       do {
-        let reply = try await calls.heartbeat(
-          epoch: grant.epoch, metadataEnd: view.image.endOffset, wantsShutdown: wantsShutdown)
+        let reply = try await calls.heartbeat(grant, metadataEnd: view.image.endOffset, wantsShutdown: wantsShutdown)
         if reply.isActive != wasActive {
           wasActive = reply.isActive
           activityChanged(reply.isActive)

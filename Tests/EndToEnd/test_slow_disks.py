@@ -1,0 +1,64 @@
+"""A disk that is slower than its writers, or stalls for some seconds, costs time and nothing else."""
+
+import os
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from test_memory import is_written
+from test_moving import active, partitions
+
+from Harness import kafka
+from Harness.cluster import Cluster, until
+from Harness.stubs import broker
+from Torture.ailing import AilingDisk
+
+MEGABYTE = kafka.encode([kafka.Record(os.urandom(1000))] * 1000)
+STALL_SECONDS = 3
+
+
+@pytest.mark.parametrize("stalls", ["never", "while the logs are created", "under load"])
+def test_writers_that_are_faster_than_the_disk_are_slowed_down_and_not_refused(tmp_path, stalls):
+    disk = AilingDisk(tmp_path / "broker-1")
+    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "32MiB", **disk.environment}
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
+
+        def requests(number):
+            for turn in range(100):
+                if stalls == "under load" and (number, turn) == (0, 10):
+                    disk.stall(STALL_SECONDS)
+                yield broker.ProduceRequest(topic="written", partition=number % 6, batches=MEGABYTE)
+
+        def write(number):
+            with cluster.connect() as channel:
+                return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(requests(number), timeout=120)))
+
+        if stalls == "while the logs are created":
+            disk.stall(STALL_SECONDS)
+        cluster.create_topic("written", 6)
+        with ThreadPoolExecutor(8) as threads:
+            assert list(threads.map(write, range(8))) == [100] * 8
+
+
+def test_a_broker_holds_what_the_leader_has_no_room_for_yet(tmp_path):
+    disk = AilingDisk(tmp_path / "broker-1")
+    with Cluster(tmp_path, "--brokers", "2", "--no-restart", environment=disk.environment) as cluster:
+        until("both brokers at work", lambda: len(active(cluster)) == 2)
+        cluster.create_topic("written", on=[1])
+        request = broker.ProduceRequest(topic="written", partition=0, batches=MEGABYTE)
+        cluster.broker(2).Produce(request, timeout=30)
+        disk.stall(STALL_SECONDS)
+        # More than may wait for a disk.
+        calls = [cluster.broker(2).Produce.future(request, timeout=60) for _ in range(80)]
+        assert sorted(call.result().partitions[0].base_offset for call in calls) == list(range(1000, 81_000, 1000))
+
+
+def test_a_coordinator_whose_disk_stalls_for_longer_than_a_lease_fences_nobody(tmp_path):
+    disk = AilingDisk(tmp_path / "coordinator-1")
+    environment = {"NEWSWIRE_BROKERS_LEASE": "2500ms", "NEWSWIRE_BROKERS_HEARTBEAT": "200ms", **disk.environment}
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
+        cluster.create_topic("before")
+        epoch = partitions(cluster, "before")[0].leader_epoch
+        disk.stall(4)
+        cluster.create_topic("meanwhile")
+        cluster.create_topic("afterwards")
+        assert partitions(cluster, "before")[0].leader_epoch == epoch
