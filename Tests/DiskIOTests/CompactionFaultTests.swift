@@ -1,12 +1,25 @@
-import DiskIO
 import Foundation
 import Model
 import Runtime
 import SegmentedLog
 import Testing
 
+@testable import DiskIO
+
 @Suite("A cleaning on a disk that fails")
 struct CompactionFaultTests {
+  @Test(
+    "is repeated after nine times as long as it took, or an hour", arguments: [(1000, 9000), (1_000_000, 3_600_000)])
+  func pause(took: Int64, pause: Int64) {
+    var run = CompactionRun(startedAt: Timestamp(0))
+    run.endedAt = Timestamp(took)
+    #expect(!run.holdsBackNext(at: Timestamp(took)))
+    run.failure = .diskFull(operation: "writing", file: "a segment")
+    // The first is for a clock that was set back.
+    let times: [Int64] = [-1, 0, pause - 1, pause]
+    #expect(times.map { run.holdsBackNext(at: Timestamp(took + $0)) } == [false, true, true, false])
+  }
+
   /// Cleans a log with an injected fault. Returns the number of calls that the fault could have affected.
   private func clean(_ kind: Fault.Kind, after skipped: Int, places: inout Set<String>) async throws -> Int {
     let bench = try Workbench()

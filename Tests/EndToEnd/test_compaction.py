@@ -245,3 +245,25 @@ def test_a_reader_learns_that_it_has_caught_up_although_the_last_records_are_gon
         answers = cluster.broker(number).Consume(broker.ConsumeRequest(partitions=[where], max_bytes=1), timeout=20)
         assert next(answer for answer in answers if answer.caught_up).next_offset == 2
         answers.cancel()
+
+
+def test_a_reader_reaches_its_end_although_compaction_has_made_one_gap_around_it(cluster):
+    cluster.create_topic("end-in-gap", on=[1, 2, 3], **{"cleanup.policy": "compact", "max.compaction.lag.ms": "2000"})
+
+    def write(key, value):
+        records = [types.Record(key=key, value=value)]
+        again(cluster.broker().Produce, broker.ProduceRequest(topic="end-in-gap", partition=0, records=records))
+
+    # More than flow control lets the broker send ahead.
+    for number in range(60):
+        write(b"%d" % number, bytes(500_000))
+    write(b"last", b"before the end")
+    where = broker.ConsumePartition(topic="end-in-gap", partition=0, offset=0)
+    answers = cluster.broker().Consume(broker.ConsumeRequest(partitions=[where], until_end=True), timeout=90)
+    first = next(answers)
+    for text in (b"behind the end", b"kept"):
+        write(b"last", text)
+    cleaned(cluster, "end-in-gap", 63)
+    answers = [first, *answers]
+    assert answers[-1].end
+    assert [record.offset for answer in answers for record in answer.records][:60] == list(range(60))

@@ -470,3 +470,17 @@ def test_headers_come_before_there_is_anything_to_answer(cluster, topic):
     requests.put(broker.ProduceRequest(topic=topic, partition=0, records=[types.Record(value=b"v")]))
     assert next(calls[1]).partitions[0].record_count == 1
     requests.put(None)
+
+
+def test_until_end_leaves_out_what_is_written_during_the_call(cluster, topic):
+    # More than flow control lets the broker send ahead. The last one leaves room in its response.
+    for _ in range(61):
+        produce(cluster, topic, record(bytes(500_000)))
+    request = broker.ConsumeRequest(
+        partitions=[broker.ConsumePartition(topic=topic, partition=0, beginning=True)],
+        until_end=True, form=types.RECORDS_FORM_BATCHES,
+    )
+    answers = cluster.broker().Consume(request, timeout=60)
+    next(answers)
+    produce(cluster, topic, record(b"later"))
+    assert list(answers)[-1].next_offset == 61

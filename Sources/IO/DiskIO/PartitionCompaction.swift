@@ -29,6 +29,13 @@ public struct CompactionRun: Hashable, Sendable {
 
   init(startedAt: Timestamp) { self.startedAt = startedAt }
 
+  /// True while no other run should follow. A failure, such as a lack of room, is likely to happen again, so failing runs
+  /// get a tenth of the time, but at least one an hour.
+  func holdsBackNext(at now: Timestamp) -> Bool {
+    guard failure != nil, let ended = endedAt?.rawValue else { return false }
+    return (0..<min(max(0, 9 * (ended - startedAt.rawValue)), 3_600_000)).contains(now.rawValue - ended)
+  }
+
   /// This run, with the progress of one more pass added.
   func with(_ pass: CleanedPass) -> CompactionRun {
     var run = self
@@ -95,7 +102,8 @@ extension PartitionLog {
     guard case .open = log.state, log.configuration.compaction != nil else { return }
     log.rollForCompaction(now: now, into: &effects)
     ask()
-    guard !compaction.isAskedFor, compactionDebt(now: now, highWatermark: highWatermark)?.isDue == true
+    guard !compaction.isAskedFor, compaction.run?.holdsBackNext(at: now) != true,
+      compactionDebt(now: now, highWatermark: highWatermark)?.isDue == true
     else { return }
     compaction.isAskedFor = compactor.submit(
       Compactor.Request(log: LoopBound(self, on: thread.loop), highWatermark: highWatermark))

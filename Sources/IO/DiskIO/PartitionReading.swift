@@ -255,7 +255,7 @@ extension PartitionLog {
     guard offset >= log.cleaned.comparedEnd,
       case .lookUp(let search) = log.read(from: offset, bytesMax: 0, below: logEndOffset, deleted: true, checked: true)
     else { return completion(nil) }
-    look(search.firstHeader) { completion(try? $0.get()) }
+    lookInTurn(unless: nil, search.firstHeader) { completion(try? $0.get()) }
   }
 
   /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none. Fails with `closed` if

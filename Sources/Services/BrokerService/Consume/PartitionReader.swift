@@ -66,6 +66,8 @@ final class PartitionReader {
   private var position: Offset
   /// Where to stop reading; nil to continue forever.
   let end: Offset?
+  /// True if compaction has made one batch of offsets on both sides of `end`.
+  private var isEndWithinBatch = false
   private var hint: BatchPlace?
   /// Decoded records that have not been requested yet, the next ones last.
   private var prepared: [RecordsPart] = []
@@ -151,12 +153,13 @@ final class PartitionReader {
     do throws(Refusal) {
       let bounds = try partition.bounds(from: position, mayFollow: wishes.mayFollow)
       guard end.map({ position < $0 }) ?? true else { return completion(.answer(news())) }
+      let limit = isEndWithinBatch ? bounds.limit : min(end ?? bounds.limit, bounds.limit)
       let read: LogReadAnswer
       do throws(LogFailure) {
-        read = try partition.log.read(from: position, bytesMax: bytesMax, below: bounds.limit, hint: hint, check: check)
+        read = try partition.log.read(from: position, bytesMax: bytesMax, below: limit, hint: hint, check: check)
       } catch { throw partition.refusal(error) }
       switch read {
-      case .nothing: wait(completion)
+      case .nothing: foundNothing(bytesMax, completion)
       case .read(let read): take(read, bytesMax, completion)
       case .outOfRange: throw partition.outOfRange(position)
       case .lookUp(let search): look(up: search, bytesMax, completion)
@@ -191,6 +194,12 @@ final class PartitionReader {
     return wishes.isStructured && hint != nil ? .none : .atOnce
   }
 
+  private func foundNothing(_ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
+    guard let end, !isEndWithinBatch, end < partition.state.visible?.end ?? end else { return wait(completion) }
+    isEndWithinBatch = true
+    next(bytesMax: bytesMax, completion)
+  }
+
   private func wait(_ completion: (ReadStep) -> Void) {
     guard let told, told.position == position, told.isCaughtUp || !isCaughtUp else {
       return completion(.answer(news()))
@@ -205,7 +214,7 @@ final class PartitionReader {
       switch result {
       case .success(let read?): take(read, bytesMax, completion)
       case _ where isReadOutdated: next(bytesMax: bytesMax, completion)
-      case .success(nil): wait(completion)
+      case .success(nil): foundNothing(bytesMax, completion)
       case .failure(let failure): completion(.failed(partition.refusal(failure)))
       }
     }

@@ -32,7 +32,9 @@ final class BrokerLane {
   /// True once leadership is being handed over: partitions that another broker can lead take no new writes here.
   private(set) var isHandingOver = false
   /// True once the broker is shutting down: no new requests are taken.
-  private(set) var isStopping = false
+  var isStopping: Bool { stopping.isSet }
+  /// `isStopping`, for tasks.
+  let stopping = Latch()
   /// A round-robin counter, to choose partitions for records without a key.
   private var turn = 0
   private var partitions: [TopicPartition: LocalPartition] = [:]
@@ -359,7 +361,7 @@ final class BrokerLane {
 
   /// Takes no new requests and ends open-ended calls. `completion` runs once pending produce requests are answered.
   func stopServing(completion: @escaping () -> Void) {
-    isStopping = true
+    stopping.set()
     handovers.finishAll()
     let told = ending.sorted { $0.key < $1.key }
     ending = [:]
@@ -375,7 +377,7 @@ final class BrokerLane {
 
   /// Closes all logs. `completion` runs when that is done, and learns whether it succeeded.
   func closeAll(completion: @escaping (_ isClean: Bool) -> Void) {
-    isStopping = true
+    stopping.set()
     scrubber.stop()
     replication.close()
     produceSpares.removeAll()

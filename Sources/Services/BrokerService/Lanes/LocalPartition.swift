@@ -198,10 +198,7 @@ final class LocalPartition {
       return Refusal(.leaderNotAvailable, "\(state.name) is being handed over to another broker")
     }
     if case .failed(let failure) = log.state { return refusal(failure) }
-    let bytes = write.batches.reduce(0) { $0 + PartitionLog.waitingBytes(of: $1) }
-    let waiting = log.waitingBytes
-    guard waiting > 0, waiting + bytes > log.waitingBytesMax else { return nil }
-    return Refusal(.resourceExhausted, "the disk is behind: \(waiting) bytes are waiting to be written")
+    return lackOfRoom(for: write)
   }
 
   /// True if another broker is about to lead. No new writes are begun, so that none is left unfinished.
@@ -310,7 +307,7 @@ final class LocalPartition {
     log.mend()
     chooseCaching()
     suspendWhileHanging()
-    if !early.isEmpty, WritePace(of: self).mustWait { early.prolong(at: loop.now) }
+    if !early.isEmpty, WritePace(of: self).delaysCallers { early.prolong(at: loop.now) }
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
     // Their callers have been answered. Retries would pile up here while too few replicas are in sync.
@@ -365,7 +362,7 @@ final class LocalPartition {
   private func suspendWhileHanging() {
     let leader: BrokerID? = if case .follower(let following) = state.role { following.leader } else { nil }
     let wasSuspended = isSuspended
-    isSuspended = leader != nil && lane.health.isHanging(folder)
+    isSuspended = leader != nil && isDiskHanging
     guard let leader, isSuspended != wasSuspended else { return }
     if isSuspended { lane.replication.forget(place) } else { leaderConnected(leader) }
   }
@@ -485,14 +482,6 @@ final class LocalPartition {
     }
   }
 
-  /// Refuses a read of deleted records. The log's start tells the caller that it is late, and where to go on.
-  func outOfRange(_ offset: Offset) -> Refusal {
-    let end = max(log.logStartOffset, state.visible?.end ?? .zero)
-    return Refusal(
-      .offsetOutOfRange, "offset \(offset) is no longer in \(state.name)",
-      metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(end)"])
-  }
-
   /// Turns a failure of the log into a refusal for callers. Lasting failures are reported to the coordinator.
   func refusal(_ failure: LogFailure) -> Refusal {
     if case .deleted(let offset) = failure { return outOfRange(offset) }
@@ -563,20 +552,6 @@ final class LocalPartition {
 
   private func isBehindEnd(_ offset: Offset, _ refusal: Refusal) -> Bool {
     refusal.reason == .offsetOutOfRange && offset > log.logEndOffset
-  }
-
-  private func anotherMayLead(_ offset: Offset) -> Refusal {
-    Refusal(
-      .leaderNotAvailable,
-      "offset \(offset) is beyond the end of \(state.name) here, but another broker may lead by now")
-  }
-
-  /// The reason why the replica cannot be used; nil if it can.
-  var problem: Refusal? {
-    if let damage = lane.health.damage(of: place) { return damage.refusal }
-    if lane.health.failure(of: folder) != nil { return lane.health.problem(of: folder) }
-    guard case .failed(let failure) = log.state else { return nil }
-    return failure.refusal(state.name)
   }
 
   /// Gives up the log. Waiting readers are woken, to go on at another broker.

@@ -26,6 +26,8 @@ struct ProduceForwarding: Sendable {
   let deadline: Instant
   /// Whether an earlier attempt, here or by the caller, may have left the records in a log.
   var doubt: Latch
+  /// Set once this broker is stopping.
+  let stopping: Latch
 
   private var place: TopicPartition { topic.place(writes[0].partition) }
   private var isNumbered: Bool { writes[0].isNumbered }
@@ -103,8 +105,9 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
-    // The leader slows down its own clients instead of refusing them, but not a broker.
-    if refusal?.reason == .resourceExhausted { return true }
+    // The leader slows down its own clients instead of refusing them, but not a broker. An attempt that runs out of time
+    // would turn the refusal into doubt.
+    if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
     guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
     // Too few replicas at the new leader: the records may still be in the old leader's log, and come back with it.
     return CallRouting.isPassing(error) || refusal?.reason == .outcomeUnknown

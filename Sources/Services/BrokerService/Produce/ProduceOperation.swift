@@ -375,7 +375,8 @@ final class ProduceOperation {
     let first = parts[0]
     let forwarding = ProduceForwarding(
       calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
-      leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt))
+      leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
+      stopping: lane.stopping)
     tickets?[first.index] = window?.enter(first.place, first.producer)
     let parts = LoopBound(parts, on: loop)
     Task(executorPreference: loop) {

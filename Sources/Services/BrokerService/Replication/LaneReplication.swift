@@ -166,18 +166,21 @@ final class LaneReplication: DeferredWork {
   }
 
   private func asked(_ question: FollowerQuestion, about place: TopicPartition, _ feeder: FollowerFeeder) {
+    let partition = lane.replica(of: place)
+    // With a disk that hangs, it matters more that the follower can take over.
+    let checksum = question.lastChecksum.flatMap { partition?.isDiskHanging == false ? $0 : nil }
     // A follower repeats its question while the disk is being read for it.
-    guard feeder.question(about: place) != question else { return }
+    guard checksum == nil || feeder.question(about: place) != question else { return }
     stop(place, feeder)
     feeder.asked(question, about: place)
     followers[place, default: []].append(feeder)
     let position = question.position
-    guard let partition = lane.replica(of: place) else {
+    guard let partition else {
       let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
       return refused(place, position, refusal, feeder, nil)
     }
     // Only a leader's log cannot be cut while it is read.
-    guard let checksum = question.lastChecksum, partition.state.leaderEpoch == position.leaderEpoch else {
+    guard let checksum, partition.state.leaderEpoch == position.leaderEpoch else {
       return partition.followerAsked(position)
     }
     partition.log.comparableBatch(containing: position.logEndOffset - 1) { [self] own in

@@ -52,7 +52,8 @@ struct TLSPipe: Sendable {
     let began = monotonicNow()
     async let received = LoopBound((), on: receiving).run { _ in try receive(listener, to: file) }
     async let sent = LoopBound((), on: sending).run { _ in try send(port, from: file) }
-    // If the receiver fails, for instance on a full disk, the sender only learns that the connection broke.
+    // The side with the file has the error that matters: the other one only learns that the connection broke.
+    if case .read = work { _ = try await sent }
     let (receiver, sender) = try await (received, sent)
     return Cost(seconds: (monotonicNow() - began).seconds, sender: sender, receiver: receiver)
   }

@@ -12,7 +12,7 @@ struct EndToEnd: Sendable {
   private let topic: BenchTopic
   private let rate: Double
   private let recorder = Recorder()
-  /// How long the consumer may take after the last record was acknowledged.
+  /// How far the producer may be behind at the end, and how long the consumer may take after that.
   private static let patience = Duration.seconds(30)
 
   init(_ client: NewswireClient, _ options: BenchOptions, _ topic: BenchTopic, rate: Double) {
@@ -62,7 +62,9 @@ struct EndToEnd: Sendable {
       withUnsafeBytes(of: pace.due(number).rawValue) { value.replaceSubrange(0..<8, with: $0) }
       return value
     }
-    try await PacedThread(thread: thread, pace: pace, perStep: max(1, Int64(rate / 5))).run(total) { [topic] number in
+    let sending = PacedThread(
+      thread: thread, pace: pace, end: pace.due(total) + Self.patience, perStep: max(1, Int64(rate / 5)))
+    let sent = try await sending.run(total) { [topic] number in
       if number == options.warmUp {
         recorder.begin()
         start.withLock { $0 = (monotonicNow(), options.costs.read()) }
@@ -72,6 +74,10 @@ struct EndToEnd: Sendable {
       try await producer.enqueue(ProducerRecord(topic: topic.name, key: [UInt8]?.none, value: stamped(number)))
     }
     try await producer.close()
+    guard sent == total else {
+      throw CommandError(
+        "only \(sent) of \(total) records were sent \(Self.patience) after the last one was due; lower --rate")
+    }
     return start.withLock { $0 }
   }
 

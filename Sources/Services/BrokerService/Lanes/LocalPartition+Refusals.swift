@@ -1,0 +1,42 @@
+internal import Bytes
+internal import DiskIO
+internal import Model
+internal import Partition
+internal import ReplicaRoster
+internal import SegmentedLog
+
+/// Why a replica does not do what it is asked.
+extension LocalPartition {
+  var isDiskHanging: Bool { lane.health.isHanging(folder) }
+
+  /// Refuses a write if too much is waiting for the disk. Trying again soon is of no use if it hangs.
+  func lackOfRoom(for write: BatchesToAppend) -> Refusal? {
+    let bytes = write.batches.reduce(0) { $0 + PartitionLog.waitingBytes(of: $1) }
+    let waiting = log.waitingBytes
+    guard waiting > 0, waiting + bytes > log.waitingBytesMax else { return nil }
+    if isDiskHanging, let refusal = lane.health.problem(of: folder) { return refusal }
+    return Refusal(.resourceExhausted, "the disk is behind: \(waiting) bytes are waiting to be written")
+  }
+
+  /// Refuses a read of deleted records. The log's start tells the caller that it is late, and where to go on.
+  func outOfRange(_ offset: Offset) -> Refusal {
+    let end = max(log.logStartOffset, state.visible?.end ?? .zero)
+    return Refusal(
+      .offsetOutOfRange, "offset \(offset) is no longer in \(state.name)",
+      metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(end)"])
+  }
+
+  func anotherMayLead(_ offset: Offset) -> Refusal {
+    Refusal(
+      .leaderNotAvailable,
+      "offset \(offset) is beyond the end of \(state.name) here, but another broker may lead by now")
+  }
+
+  /// The reason why the replica cannot be used; nil if it can.
+  var problem: Refusal? {
+    if let damage = lane.health.damage(of: place) { return damage.refusal }
+    if lane.health.failure(of: folder) != nil { return lane.health.problem(of: folder) }
+    guard case .failed(let failure) = log.state else { return nil }
+    return failure.refusal(state.name)
+  }
+}
