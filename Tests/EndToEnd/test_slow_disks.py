@@ -52,6 +52,17 @@ def test_a_broker_holds_what_the_leader_has_no_room_for_yet(tmp_path):
         assert sorted(call.result().partitions[0].base_offset for call in calls) == list(range(1000, 81_000, 1000))
 
 
+def test_thousands_of_readers_that_wait_for_a_log_do_not_keep_it_from_being_made(tmp_path):
+    disk = AilingDisk(tmp_path / "broker-1")
+    environment = {"NEWSWIRE_LOOPS": "1", **disk.environment}
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
+        disk.stall(STALL_SECONDS)
+        cluster.create_topic("read")
+        request = broker.FetchRequest(partitions=[broker.FetchPartition(topic="read")] * 10_000)
+        calls = [cluster.broker().Fetch.future(request, timeout=60) for _ in range(6)]
+        assert all(len(call.result().partitions) == 10_000 for call in calls)
+
+
 def test_a_coordinator_whose_disk_stalls_for_longer_than_a_lease_fences_nobody(tmp_path):
     disk = AilingDisk(tmp_path / "coordinator-1")
     environment = {"NEWSWIRE_BROKERS_LEASE": "2500ms", "NEWSWIRE_BROKERS_HEARTBEAT": "200ms", **disk.environment}

@@ -54,6 +54,26 @@ struct EventLoopTests {
     #expect(try await onLoop(loop) { events.all } == ["timer", "last job"])
   }
 
+  @Test("timers that are due again before all have fired hold up no job")
+  func timersGiveWay() async throws {
+    let loop = try EventLoop(name: "timers")
+    loop.start()
+    defer { loop.stop() }
+    let events = Journal<String>()
+    @Sendable func again(_ count: Int) {
+      guard count > 0 else { return }
+      loop.schedule(after: .milliseconds(1)) {
+        if events.all.isEmpty { loop.execute { events.add("job") } }
+        events.add("timer")
+        dawdle(.milliseconds(3))
+        again(count - 1)
+      }
+    }
+    try await onLoop(loop) { for _ in 0..<2 { again(10) } }
+    for _ in 0..<6000 where !events.all.contains("job") { try await Task.sleep(for: .milliseconds(10)) }
+    #expect(try #require(events.all.firstIndex(of: "job")) <= 2)
+  }
+
   @Test("whoever wakes a loop finds the time of now, not that of before it slept")
   func timeBehindSleep() async throws {
     let loop = try EventLoop(name: "time")

@@ -18,8 +18,10 @@ public final class LoopTimer {
     self.handle = handle
     // A running timer retains itself until it is cancelled or fires for the last time.
     handle.pointee.data = Unmanaged.passRetained(self).toOpaque()
-    uv_update_time(loop.uv)
-    let milliseconds = roundedUp(delay)
+    // libuv counts from the time that it has last read. It must not read it anew here: it goes on firing timers for as long
+    // as any is due, so many that are started again from their own callbacks would keep the loop for ever.
+    let (now, lastRead) = (uv_hrtime() / 1_000_000, uv_now(loop.uv))
+    let milliseconds = delay > .zero ? roundedUp(delay) + (now - min(now, lastRead)) : 0
     let interval = repeating.map { max(1, roundedUp($0)) } ?? 0
     must(uv_timer_start(handle, fired, milliseconds, interval), "uv_timer_start")
   }

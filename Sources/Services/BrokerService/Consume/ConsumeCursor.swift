@@ -20,6 +20,8 @@ protocol CursorOwner: AnyObject {
 /// Reads one partition, keeps its position, and follows the leader. Belongs to the call's loop.
 final class ConsumeCursor {
   private static let retryAfter = Duration.milliseconds(50)
+  /// How much longer for each other cursor of the loop that waits, so that their attempts cannot take all of its time.
+  private static let retrySpacing = Duration.microseconds(20)
   /// How long to wait after another broker's answer has found no room here.
   private static let memoryPause = Duration.milliseconds(500)
   /// How long to wait for a partition without a leader.
@@ -238,7 +240,16 @@ final class ConsumeCursor {
     }
     isWaiting = false
     if isReading { owner?.took(.waiting, self) }
-    _ = context.loop.schedule(after: lacksMemory ? Self.memoryPause : Self.retryAfter) { [weak self] in self?.open() }
+    openAgain(after: lacksMemory ? Self.memoryPause : Self.retryAfter)
+  }
+
+  private func openAgain(after pause: Duration) {
+    let lane = calls.lanes.here(context.loop)
+    context.loop.schedule(after: pause + Self.retrySpacing * lane.retryingCursorsCount) { [weak self] in
+      lane.retryingCursorsCount -= 1
+      self?.open()
+    }
+    lane.retryingCursorsCount += 1
   }
 
   /// True if the first records were deleted before they could be read, so that the log now begins elsewhere. The caller

@@ -35,6 +35,8 @@ final class BrokerLane {
   var isStopping: Bool { stopping.isSet }
   /// `isStopping`, for tasks.
   let stopping = Latch()
+  /// How many cursors wait to open their partitions again.
+  var retryingCursorsCount = 0
   /// A round-robin counter, to choose partitions for records without a key.
   private var turn = 0
   private var partitions: [TopicPartition: LocalPartition] = [:]
