@@ -5,6 +5,8 @@ import os
 import struct
 import subprocess
 
+from Harness.cluster import until
+
 OPTIONS = "loop,errors=remount-ro"
 
 
@@ -74,7 +76,11 @@ class Disk:
     def repair(self):
         """Repairs the file system as an operator would. The folder must not be in use."""
         subprocess.run(["umount", self.folder], check=True, capture_output=True)
-        subprocess.run(["e2fsck", "-fy", self.image], check=False, capture_output=True)
+        # The namespace of a process that has just ended may still have it mounted.
+        devices = ["losetup", "--associated", self.image]
+        until("a free image", lambda: not subprocess.run(devices, check=True, capture_output=True).stdout)
+        # One pass does not always mend everything. From 4 on, the status says that errors are left.
+        until("a mended image", lambda: subprocess.run(["e2fsck", "-fy", self.image], capture_output=True).returncode < 4)
         subprocess.run(["mount", "-o", OPTIONS, self.image, self.folder], check=True, capture_output=True)
 
     def unmount(self, keeps=False):
