@@ -349,11 +349,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     }
     // Tick both before sleeping and after waking, because libuv versions differ in when they run timer and close
     // callbacks.
-    uv_prepare_start(handles.prepare) { handle in
-      loop(handle!.pointee.data) { $0.tick() }
-      // Or the sleep would last as much too long as the tick has taken.
-      uv_update_time(handle!.pointee.loop)
-    }
+    uv_prepare_start(handles.prepare) { handle in loop(handle!.pointee.data) { $0.tick() } }
     uv_check_start(handles.check) { handle in loop(handle!.pointee.data) { $0.tick() } }
   }
 }

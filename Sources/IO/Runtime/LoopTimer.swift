@@ -18,12 +18,20 @@ public final class LoopTimer {
     self.handle = handle
     // A running timer retains itself until it is cancelled or fires for the last time.
     handle.pointee.data = Unmanaged.passRetained(self).toOpaque()
-    // libuv counts from the time that it has last read. It must not read it anew here: it goes on firing timers for as long
-    // as any is due, so many that are started again from their own callbacks would keep the loop for ever.
-    let (now, lastRead) = (uv_hrtime() / 1_000_000, uv_now(loop.uv))
-    let milliseconds = delay > .zero ? roundedUp(delay) + (now - min(now, lastRead)) : 0
+    let milliseconds = delay > .zero ? roundedUp(delay) + clockLag() : 0
     let interval = repeating.map { max(1, roundedUp($0)) } ?? 0
     must(uv_timer_start(handle, fired, milliseconds, interval), "uv_timer_start")
+  }
+
+  /// How many milliseconds libuv's clock is behind, from which it counts. While timers fire, it must stay behind: libuv goes
+  /// on for as long as any is due, so many that are started again from their own callbacks would keep the loop for ever.
+  private func clockLag() -> UInt64 {
+    guard loop.timers.isFiring else {
+      uv_update_time(loop.uv)
+      return 0
+    }
+    let now = uv_hrtime() / 1_000_000
+    return now - min(now, uv_now(loop.uv))
   }
 
   /// Cancels the timer. Has no effect if it has fired or was cancelled.
@@ -49,7 +57,9 @@ public final class LoopTimer {
     if uv_timer_get_repeat(handle) == 0 {
       cancel()
     }
+    loop.timers.isFiring = true
     body()
+    loop.timers.isFiring = false
   }
 }
 
@@ -66,6 +76,8 @@ private let fired: uv_timer_cb = { handle in
 /// Idle timer handles, kept for reuse.
 struct TimerPool {
   private static let keep = 1024
+  /// True while a timer's body runs.
+  var isFiring = false
   private var idle: [UnsafeMutablePointer<uv_timer_t>] = []
 
   mutating func take(_ uv: UnsafeMutablePointer<uv_loop_t>) -> UnsafeMutablePointer<uv_timer_t> {

@@ -307,7 +307,7 @@ final class LocalPartition {
     log.mend()
     chooseCaching()
     suspendWhileHanging()
-    if !early.isEmpty, WritePace(of: self).delaysCallers { early.prolong(at: loop.now) }
+    if !early.isEmpty, !lane.isStopping, WritePace(of: self).mustWait { early.prolong(at: loop.now) }
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
     // Their callers have been answered. Retries would pile up here while too few replicas are in sync.

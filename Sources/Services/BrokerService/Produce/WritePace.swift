@@ -36,7 +36,4 @@ struct WritePace: Sendable {
     backlog.bytes >= (CallContext.isMemoryGettingShort ? Self.backlogBytesMin : bytesMax / 2)
       && !health.isHanging(folder)
   }
-
-  /// True if connections are likely to be paused, for this disk or for memory.
-  var delaysCallers: Bool { mustWait || CallContext.isMemoryGettingShort }
 }
