@@ -231,6 +231,10 @@ def partitions(cluster, settings, figures):
     words = ("produce", "--batch-bytes", "16KiB", "--records", int(settings.gigabytes * 8e5), "--warm-up", 160_000,
              "--seconds", 10)
     few = cluster.bench(*words, "--partitions", 6)
+    some = cluster.bench(*words, "--partitions", 100)
+    figures.add("batches of 16 KiB over 100 partitions, limit: over 6", some[SPEED], "MB/s", None, few[SPEED])
+    keyed = cluster.bench(*words, "--partitions", 1000, "--keyed")
+    figures.add("the same with keys, over 1,000 partitions", keyed[SPEED], "MB/s", None, few[SPEED])
     cluster.create_topic("bench-10000", 10_000)
     many = cluster.bench(*words, "--topic", "bench-10000")
     name = "batches of 16 KiB over 10,000 partitions, limit: over 6"

@@ -6,6 +6,8 @@ import signal
 import threading
 import xml.etree.ElementTree as ElementTree
 
+import pytest
+
 from Harness.cluster import until
 
 SHARES = ("p50", "p90", "p99", "p99.9", "p99.99", "max")
@@ -57,6 +59,16 @@ def test_callers_that_wait_are_corrected_for_what_they_left_out(newswire):
     assert result["latency_corrected_by"].startswith("expected interval of ")
     assert result["latency_as_seen_ms"]["count"] == 2000
     check_latency(result["latency_ms"], 2000)
+
+
+@pytest.mark.parametrize("load", [(), ("--rate", 5000), ("--one-at-a-time",)])
+def test_records_with_keys_go_to_all_partitions_where_others_fill_one_batch(newswire, load):
+    topic = f"keyed-{len(load)}"
+    words = ("--topic", topic, "--partitions", 3, "--records", 60, "--warm-up", 0, "--record-bytes", 8)
+    found = report(newswire, "produce", "--keyed", *words, *load)
+    assert found["settings"]["keyed"] and found["results"][0]["records"] == 60
+    lines = newswire("consume", topic, "--from", "beginning", "--until-end", "--format", "json")[1].splitlines()
+    assert len(lines) == 60 and {json.loads(line)["partition"] for line in lines} == {0, 1, 2}
 
 
 def test_small_calls_can_keep_a_rate(newswire):

@@ -30,6 +30,8 @@ struct BenchOptions: Sendable {
   private static let elsewhereFlag = CommandFlag(
     "callers-elsewhere",
     help: "with --one-at-a-time, wait on Swift's own threads instead of the client's thread")
+  private static let keyedFlag = CommandFlag(
+    "keyed", help: "give each record a key of 8 bytes, which chooses its partition, instead of filling batches in turn")
   static let data = CommandOption(
     "data", short: "d", .path.named("DIR"), environment: "NEWSWIRE_DATA",
     help: "the folder of 'newswire dev', with the servers' process IDs; default: derived from --ca")
@@ -46,6 +48,8 @@ struct BenchOptions: Sendable {
   private(set) var replicationFactor: Int32?
   let records: Int64
   let recordBytes: Int
+  /// True if each record has its number as its key.
+  let isKeyed: Bool
   let producers: Int
   /// How many clients the producers share.
   let clients: Int
@@ -87,7 +91,9 @@ struct BenchOptions: Sendable {
 
     /// Leaves out the options for several producers, and for those that wait.
     var ofOneProducer: [any CommandLineOption] {
-      ofCalls + [linger, ProducerChoices.compression, ProducerChoices.batchBytes, ProducerChoices.idempotence]
+      ofCalls + [
+        keyedFlag, linger, ProducerChoices.compression, ProducerChoices.batchBytes, ProducerChoices.idempotence,
+      ]
     }
 
     /// Leaves out options that only the client library's producers support.
@@ -99,6 +105,7 @@ struct BenchOptions: Sendable {
     partitions = arguments.value(Self.partitionsOption)
     replicationFactor = arguments[Self.replicationOption]
     recordBytes = arguments.value(table.recordBytes)
+    isKeyed = arguments.contains(Self.keyedFlag)
     producers = arguments.value(Self.producersOption)
     clients = min(producers, arguments[Self.clientsOption] ?? EventLoopGroup.coreCount)
     load = try Self.load(arguments, rate: arguments.value(table.rate))
@@ -153,7 +160,7 @@ struct BenchOptions: Sendable {
       .init(name: "topic", value: JSON(topic)), .init(name: "partitions", value: JSON(partitions)),
       .init(name: "replication_factor", value: JSON(replicationFactor)), .init(name: "records", value: JSON(records)),
       .init(name: "record_bytes", value: JSON(recordBytes)), .init(name: "rate", value: JSON(rate)),
-      .init(name: "one_at_a_time", value: .bool(load == .oneAtATime)),
+      .init(name: "keyed", value: .bool(isKeyed)), .init(name: "one_at_a_time", value: .bool(load == .oneAtATime)),
       .init(name: "callers_elsewhere", value: .bool(callersAreElsewhere)),
       .init(name: "producers", value: JSON(producers)),
       .init(name: "clients", value: JSON(clients)),

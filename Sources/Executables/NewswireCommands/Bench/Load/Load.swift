@@ -110,6 +110,7 @@ private final class ProducerAtWork: Sendable {
   private let topic: BenchTopic
   private let values: Values
   private let batchBytes: Int
+  private let isKeyed: Bool
   private let number: Int
   private let recorder: Recorder
   private let paced: PacedRecords
@@ -121,6 +122,7 @@ private final class ProducerAtWork: Sendable {
     self.topic = topic
     self.values = values
     batchBytes = options.producing.batchBytes
+    isKeyed = options.isKeyed
     self.number = number
     self.recorder = recorder
     let paced = PacedRecords()
@@ -149,9 +151,7 @@ private final class ProducerAtWork: Sendable {
     let perClockReading = Int64(max(1, min(256, (256 << 10) / values[0].count)))
     for number in 0..<records {
       if number % perClockReading == 0, monotonicNow() > end { break }
-      let value = values[number]
-      if try producer.tryEnqueue(topic: topic.name, value: value) { continue }
-      try await producer.enqueue(ProducerRecord(topic: topic.name, key: [UInt8]?.none, value: Array(value)))
+      if try !tryEnqueue(number) { try await producer.enqueue(record(number)) }
     }
     try await producer.flush()
   }
@@ -159,13 +159,28 @@ private final class ProducerAtWork: Sendable {
   /// Sends records one at a time.
   func runOneAtATime(_ records: Int64, until end: Instant) async throws {
     for number in 0..<records {
-      let value = Array(values[number])
+      let record = record(number)
       let began = monotonicNow()
       if began > end { break }
-      try await producer.send(ProducerRecord(topic: topic.name, key: [UInt8]?.none, value: value))
+      try await producer.send(record)
       let now = monotonicNow()
-      recorder.at(now) { $0.addAcknowledged(1, Int64(value.count), [(now - began).nanoseconds]) }
+      recorder.at(now) { $0.addAcknowledged(1, Int64(values[number].count), [(now - began).nanoseconds]) }
     }
+  }
+
+  private func tryEnqueue(_ number: Int64, to partition: Int32? = nil) throws -> Bool {
+    try withKey(number) {
+      try producer.tryEnqueue(topic: topic.name, partition: partition, key: $0, value: values[number])
+    }
+  }
+
+  private func record(_ number: Int64, to partition: Int32? = nil) -> ProducerRecord {
+    let key = withKey(number) { $0.map { Array($0) } }
+    return ProducerRecord(topic: topic.name, partition: partition, key: key, value: Array(values[number]))
+  }
+
+  private func withKey<Result>(_ number: Int64, _ body: (UnsafeRawBufferPointer?) throws -> Result) rethrows -> Result {
+    try isKeyed ? withUnsafeBytes(of: number.bigEndian, body) : body(nil)
   }
 
   // MARK: Records that are due at a time
@@ -177,21 +192,21 @@ private final class ProducerAtWork: Sendable {
   func handOver(_ number: Int64) throws -> Bool {
     let partition = partition(of: number)
     paced.add(number, to: partition)
-    return try producer.tryEnqueue(topic: topic.name, partition: partition, value: values[number])
+    return try tryEnqueue(number, to: partition)
   }
 
   /// Sends a record that `handOver` could not.
   func waitAndHandOver(_ number: Int64) async throws {
-    try await producer.enqueue(
-      ProducerRecord(
-        topic: topic.name, partition: partition(of: number), key: [UInt8]?.none, value: Array(values[number])))
+    try await producer.enqueue(record(number, to: partition(of: number)))
   }
 
   /// Waits until all records are acknowledged.
   func flush() async throws { try await producer.flush() }
 
-  /// Chooses partitions as the producer does: about a batch of records for one, then for the next.
+  /// Chooses partitions as the producer does: by the key, or about a batch of records for one, then for the next.
   private func partition(of number: Int64) -> Int32 {
+    let keyed = withKey(number) { $0.map { Model.partition(forKey: $0, partitionCount: topic.partitions) } }
+    if let keyed { return keyed.rawValue }
     let size = Int64(max(1, values[0].count))
     return Int32((number * size / Int64(batchBytes) + Int64(self.number)) % Int64(topic.partitions))
   }
