@@ -61,10 +61,11 @@ public struct ProducerOptions: Sendable {
   public var requestBytes = 1 << 20
   /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies.
   public var recordBytesMax = 1 << 20
-  /// The memory for unacknowledged records, in bytes. When it is full, callers wait.
+  /// The memory for unacknowledged records, in bytes. When it is full, callers wait. Small batches that are copied
+  /// into one request can take more for as long as it is in flight.
   public var bufferBytes = 64 << 20
   /// The maximum number of requests in flight to one broker. Each partition has at most five of them, or one if records
-  /// are not numbered, so that order is kept. Small requests for different partitions may exceed this limit, up to 1,024,
+  /// are not numbered, so that order is kept. Partitions with nothing in flight may exceed this limit, up to 1,024,
   /// as long as their total size stays within `2 * requestsInFlight * requestBytes`. With 1, there is never more than one.
   public var requestsInFlight = 5
   /// How long a record may take from `send` to its acknowledgement, including retries. If a broker hangs, up to two
@@ -92,7 +93,7 @@ public struct ProducerOptions: Sendable {
     let batch = max(batchBytes, 1 << 10)
     return .init(
       batchBytes: batch, requestBytes: min(max(requestBytes, batch), 3 << 20), recordBytesMax: recordBytesMax,
-      linger: max(min(linger, deliveryTimeout / 2), .zero))
+      linger: max(min(linger, deliveryTimeout / 2), .zero), requestSpan: deliveryTimeout / 10)
   }
 
   /// The limit on bytes in flight to one broker once there are more than `requestsInFlight` requests.

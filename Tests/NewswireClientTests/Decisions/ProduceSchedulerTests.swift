@@ -79,7 +79,7 @@ struct ProduceSchedulerTests {
     #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [3])
   }
 
-  @Test("when many partitions wait, a broker gets more requests than that number, as long as they are small")
+  @Test("partitions with nothing under way send beyond that number, as long as their requests are small")
   func smallRequests() {
     var scheduler = scheduler(requests: 2, bytes: 1000)
     func send(_ bytes: Int) -> Slot? {
@@ -88,30 +88,35 @@ struct ProduceSchedulerTests {
       return turn.slot
     }
     for slot in 0..<20 { scheduler.becameReady(slot, leader: 1) }
-    // One request for every four waiting partitions.
-    #expect([send(100), send(100), send(100), send(100), send(100)] == [0, 1, 2, 3, nil])
-    for slot in 20..<40 { scheduler.becameReady(slot, leader: 1) }
-    // Enough partitions are waiting for another request, but enough bytes are in flight.
-    #expect([send(600), send(100)] == [4, nil])
+    #expect([send(100), send(100), send(100), send(100), send(600), send(100)] == [0, 1, 2, 3, 4, nil])
     scheduler.settled(4, 4)
     #expect(scheduler.inFlight == 4)
     #expect([send(100), send(100)] == [5, 6])
   }
 
-  @Test("partitions that have nothing under way come before others then")
+  @Test("the others wait then, for a free place or for their own answer")
   func idleFirst() {
     var scheduler = scheduler(requests: 2, bytes: 1000, window: 5)
-    for slot in 0..<2 { scheduler.becameReady(slot, leader: 1) }
-    #expect(drain(&scheduler, leaders: [1, 1]).map(\.slot) == [0, 1])
-    for slot in 0..<13 { scheduler.becameReady(slot, leader: 1) }
-    #expect(drain(&scheduler, leaders: Array(repeating: 1, count: 13)).map(\.slot) == [2])
+    let leaders = [Int32?](repeating: 1, count: 7)
+    for slot in 0..<6 { scheduler.becameReady(slot, leader: 1) }
+    #expect(drain(&scheduler, leaders: leaders).map(\.slot) == Array(0..<6))
+    for slot in 0..<7 { scheduler.becameReady(slot, leader: 1) }
+    #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [6])
+    for slot in 0..<6 {
+      scheduler.settled(slot, slot)
+      #expect(scheduler.popOver(slot) == slot)
+      scheduler.goOn(slot, leader: 1)
+      #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [slot])
+    }
   }
 
-  @Test("however small they are, a broker gets 1,024 requests at most")
-  func smallRequestsMax() {
+  @Test(
+    "however small they are, a broker gets 128 requests, or one for every four that wait, up to 1,024",
+    arguments: [(100, 100), (400, 128), (1000, 200), (8000, 1024)])
+  func smallRequestsMax(partitions: Int, sent: Int) {
     var scheduler = scheduler(requests: 2, bytes: 1000)
-    for slot in 0..<8000 { scheduler.becameReady(slot, leader: 1) }
-    #expect(drain(&scheduler, leaders: Array(repeating: 1, count: 8000)).count == 1024)
+    for slot in 0..<partitions { scheduler.becameReady(slot, leader: 1) }
+    #expect(drain(&scheduler, leaders: Array(repeating: 1, count: partitions)).count == sent)
   }
 
   @Test("a partition whose leader changed while it waited goes to the new one")

@@ -44,7 +44,9 @@ struct RecordAccumulatorTests {
 
     func values(_ run: ProduceRun?) throws -> [[String?]] {
       guard let run else { return [] }
-      return try records(of: run.finished(codec: .none, compressor: noCompressor)).map { $0.map(\.value) }
+      return try records(of: run.joined(in: pool).finished(codec: .none, compressor: noCompressor)).map {
+        $0.map(\.value)
+      }
     }
   }
 
@@ -142,10 +144,51 @@ struct RecordAccumulatorTests {
       runs.append(batches.count)
       received += batches.joined().compactMap { $0 }
       for batch in run.batches { #expect(batch.writer.sizeInBytes <= 1000) }
-      #expect(run.batches.last!.end - run.batches[0].start <= 4000)
+      #expect(run.batches.reduce(0) { $0 + $1.writer.sizeInBytes } <= 4000)
     }
     #expect(received == sent)
     #expect(runs.contains { $0 > 1 })
+  }
+
+  @Test("small batches in several chunks share a request, and give their chunks back")
+  func joining() throws {
+    let rig = Rig({ $0.requestBytes = 64 << 10 })
+    let sent = (0..<100).map { "\($0)" + String(repeating: "-", count: 400) }
+    for value in sent { rig.append(value) }
+    _ = rig.accumulator.collect(now: rig.now, isFlushing: true)
+    var run = rig.accumulator.take(0)
+    #expect(run?.recordsCount == 100)
+    #expect(run?.batches.first?.storage !== run?.batches.last?.storage)
+    run = run?.joined(in: rig.pool)
+    #expect(rig.pool.outstandingBytes == 64 << 10)
+    #expect(try rig.values(run).joined().compactMap { $0 } == sent)
+    run = nil
+    #expect(rig.pool.outstandingBytes == 0)
+  }
+
+  @Test("batches that are much younger wait for the next request, so that they do not expire with the old ones")
+  func span() {
+    let rig = Rig()
+    for seconds: Int64 in [0, 12, 13] {
+      rig.now = .ms(seconds * 1000)
+      rig.append(String(repeating: "v", count: 1000))
+    }
+    #expect([rig.accumulator.take(0), rig.accumulator.take(0)].map { $0?.recordsCount } == [2, 1])
+  }
+
+  @Test("a full buffer makes requests larger, not smaller", arguments: [10, 40])
+  func backlog(partitions: Int32) throws {
+    let rig = Rig({ ($0.batchBytes, $0.requestBytes) = (16 << 10, 1 << 20) }, bytesMax: 4 << 20)
+    rig.accumulator.update(topic: "t", rig.id, partitionCount: Int(partitions), available: [])
+    let value = String(repeating: "v", count: 1000)
+    var counts: [Int] = []
+    for turn in 0..<20 * Int(partitions) {
+      while case .appended = rig.append(value, partition: nil) {}
+      _ = rig.accumulator.collect(now: rig.now, isFlushing: true)
+      counts.append(rig.accumulator.take(turn % Int(partitions))?.joined(in: rig.pool).recordsCount ?? 0)
+    }
+    // Of the 4,000 records that fit, a partition gets about its share.
+    #expect(counts.suffix(Int(partitions)).reduce(0, +) > 3000)
   }
 
   @Test("a record that is larger than a batch gets one of its own")
@@ -290,7 +333,7 @@ struct RecordAccumulatorTests {
     var counts = 0
     while let run = rig.accumulator.take(0) {
       counts += run.recordsCount
-      let bytes = run.finished(codec: .zstd, compressor: half)
+      let bytes = run.joined(in: rig.pool).finished(codec: .zstd, compressor: half)
       try bytes.withUnsafeBytes { bytes in
         for range in try RecordBatchSequence.split(bytes, countMax: 100) {
           let batch = try RecordBatchView(UnsafeRawBufferPointer(rebasing: bytes[range]))

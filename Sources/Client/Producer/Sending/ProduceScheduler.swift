@@ -3,9 +3,9 @@ internal import Model
 /// Decides which partition sends next. Limits the requests in flight for each partition, so that retries keep its
 /// order, and for each broker.
 ///
-/// A request carries batches of one partition. To keep small writes to many partitions fast, a broker may exceed its
-/// request limit while many partitions are waiting, as long as the total size stays small. When few are waiting, their
-/// batches accumulate and are sent together.
+/// A request carries batches of one partition. So that small writes to many partitions do not wait for each other, a
+/// partition with nothing in flight may exceed the broker's request limit, as long as the total size stays small. The
+/// batches of the others accumulate and are sent together.
 ///
 /// With sequence numbers, a partition can have several requests in flight and keep its order; without them, only one.
 struct ProduceScheduler {
@@ -38,10 +38,9 @@ struct ProduceScheduler {
     var waiting = Queue<Slot>()
   }
 
-  /// Beyond `requestsMax`, one request may be in flight per this many waiting partitions.
-  private static let waitingShare = 4
-  /// The absolute limit on requests in flight to one broker, however small they are.
-  private static let smallRequestsMax = 1024
+  /// How many small requests may be in flight to one broker: 128, or one for every four waiting partitions, up to 1,024.
+  /// If all partitions sent at once to a broker that is overloaded, their batches would stay small.
+  private static func smallRequestsMax(waiting: Int) -> Int { min(max(128, waiting / 4), 1024) }
 
   let requestsMax: Int
   /// Beyond `requestsMax`, no more requests are sent while this many bytes are in flight to the broker.
@@ -136,12 +135,16 @@ struct ProduceScheduler {
     let inFlight = lanes[lane].inFlight
     guard inFlight >= requestsMax else { return lanes[lane].waiting.popFirst() }
     let waitingCount = lanes[lane].waiting.count
-    guard inFlight < min(waitingCount / Self.waitingShare, Self.smallRequestsMax), lanes[lane].bytes < bytesMax
-    else { return nil }
+    guard inFlight < Self.smallRequestsMax(waiting: waitingCount), lanes[lane].bytes < bytesMax else { return nil }
     for _ in 0..<waitingCount {
       guard let slot = lanes[lane].waiting.popFirst() else { break }
       if !windows[slot].isSending { return slot }
-      lanes[lane].waiting.append(slot)
+      // A few stay in line for the next free place. The others come back when their own request is over.
+      if lanes[lane].waiting.count < requestsMax {
+        lanes[lane].waiting.append(slot)
+      } else {
+        windows[slot].isQueued = false
+      }
     }
     return nil
   }

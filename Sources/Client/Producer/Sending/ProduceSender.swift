@@ -311,7 +311,7 @@ final class ProduceSender {
   private func send(_ turn: ProduceScheduler.Turn) {
     let slot = turn.slot
     if turn.isNew {
-      guard let run = shared.take(slot) else { return scheduler.dropped(slot, turn.number) }
+      guard let run = shared.take(slot)?.joined(in: shared.pool) else { return scheduler.dropped(slot, turn.number) }
       guard loop.now - run.openedAt < options.deliveryTimeout else { return expire(run, turn) }
       let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp(slot, run.recordsCount))
       requests[turn.number] = Request(run: run, partition: partition(of: slot), bytes: bytes)

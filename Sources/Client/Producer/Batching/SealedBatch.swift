@@ -8,9 +8,9 @@ typealias Slot = Int
 /// A batch that accepts no more records but has no header yet.
 struct SealedBatch {
   /// The memory that contains the batch, shared with other batches of the partition.
-  let storage: ByteStorage
+  var storage: ByteStorage
   /// The batch's start within `storage`.
-  let start: Int
+  var start: Int
   /// The state of the encoder, which completes the batch.
   let writer: RecordBatchWriter
   /// The number of the batch's first record among all given to this producer for the partition, starting at 0.
@@ -21,9 +21,12 @@ struct SealedBatch {
   let openedAt: Instant
 
   var end: Int { start + writer.sizeInBytes }
+
+  /// True if the batch begins in memory where `other` ends.
+  func follows(_ other: SealedBatch) -> Bool { storage === other.storage && start == other.end }
 }
 
-/// Contiguous batches of one partition that are sent in one request.
+/// Consecutive batches of one partition that are sent in one request.
 struct ProduceRun {
   let slot: Slot
   /// At least one batch, in order and without gaps.
@@ -46,10 +49,25 @@ struct ProduceRun {
   /// The number after the last record's.
   var endNumber: Int64 { firstNumber + Int64(recordsCount) }
 
+  /// The same batches in one piece of memory, copied there if they are in several.
+  consuming func joined(in pool: BufferPool) -> ProduceRun {
+    guard batches.count > 1, !zip(batches.dropFirst(), batches).allSatisfy({ $0.follows($1) }) else { return self }
+    let storage = pool.allocateInExchange(batches.reduce(0) { $0 + $1.writer.sizeInBytes })
+    var end = 0
+    let moved = batches.map { batch in
+      (storage.base + end).copyMemory(from: batch.storage.base + batch.start, byteCount: batch.writer.sizeInBytes)
+      var moved = batch
+      (moved.storage, moved.start) = (storage, end)
+      end = moved.end
+      return moved
+    }
+    return ProduceRun(slot: slot, batches: Handful(moved))
+  }
+
   /// Compresses the batches if requested, writes their headers and closes the gaps left by compression.
   ///
   /// A batch that compression would not shrink is left uncompressed. The first batch is stamped with `producer`, and
-  /// the others continue its sequence. Must be called only once.
+  /// the others continue its sequence. Must be called only once, on a `joined` run.
   func finished(codec: CompressionCodec, compressor: Compressor, producer: ProducerStamp? = nil) -> ByteSlice {
     let start = batches[0].start
     let storage = batches[0].storage

@@ -6,7 +6,8 @@ internal import RecordBatch
 /// The records of one partition that have not been taken yet: sealed batches, and at most one open batch.
 ///
 /// Batches are stored consecutively in a chunk of memory. The chunk's size adapts to the traffic, so that quiet
-/// partitions use little memory and busy ones can send several batches in one request.
+/// partitions use little memory and busy ones can send several batches without a copy. While the pool is full, only
+/// small chunks are to be had.
 struct PartitionQueue {
   /// The batch to which records are added.
   struct OpenBatch {
@@ -18,6 +19,8 @@ struct PartitionQueue {
   }
 
   private static let prefetchBytes = 2 << 10
+  /// Contiguous batches of this size are worth a request, and with it a write to the broker's disk, of their own.
+  private static let ownRequestBytes = 256 << 10
 
   let topic: String
   let partition: Int32
@@ -101,14 +104,20 @@ struct PartitionQueue {
   /// Marks the open batch as ready.
   mutating func openBecameDue() { isOpenDue = open != nil }
 
-  /// Takes as many contiguous batches as fit into one request, but at least one.
-  mutating func take(slot: Slot, bytesMax: Int) -> ProduceRun? {
+  /// Takes as many batches as fit into one request, but at least one. A large run ends with its chunk, to save a copy.
+  mutating func take(slot: Slot, limits: RecordAccumulator.Limits) -> ProduceRun? {
     if isOpenDue { seal() }
     guard let first = sealed.popFirst() else { return nil }
     var batches = Handful.one(first)
-    while let next = sealed.first, next.storage === first.storage, next.start == batches.last!.end,
-      next.end - first.start <= bytesMax
+    var (bytes, isScattered) = (first.writer.sizeInBytes, false)
+    while let next = sealed.first, bytes + next.writer.sizeInBytes <= limits.requestBytes,
+      next.openedAt - first.openedAt <= limits.requestSpan
     {
+      if !isScattered, !next.follows(batches.last!) {
+        guard bytes < Self.ownRequestBytes else { break }
+        isScattered = true
+      }
+      bytes += next.writer.sizeInBytes
       batches.append(next)
       _ = sealed.popFirst()
     }
@@ -144,8 +153,15 @@ struct PartitionQueue {
   private mutating func makeChunk(
     atLeast need: Int, _ limits: RecordAccumulator.Limits, _ pool: BufferPool
   ) -> Bool {
-    // The previous chunk filled up before the queue was drained, so make the next one larger.
-    if let chunk { nextCapacity = min(max(nextCapacity, chunk.capacity) * 2, limits.chunkBytesMax) }
+    // When memory is short, the free parts of many partitions' chunks must not take most of it.
+    let isShort = pool.outstandingBytes > pool.bytesMax / 2
+    if let chunk {
+      // It filled up before the queue was drained.
+      nextCapacity = min(max(nextCapacity, chunk.capacity) * (isShort ? 1 : 2), limits.chunkBytesMax)
+    } else if isShort, nextCapacity < limits.batchBytes {
+      // The last batch did not fill, so records trickle in.
+      nextCapacity /= 4
+    }
     let fresh = pool.allocate(max(need, nextCapacity)) ?? pool.allocate(need)
     guard let fresh else { return false }
     chunk = fresh

@@ -17,6 +17,8 @@ struct RecordAccumulator {
     var recordBytesMax = 1 << 20
     /// How long a batch waits for more records.
     var linger: Duration = .milliseconds(5)
+    /// How much younger than its first batch the others of a request may be. They are all given up when its time is over.
+    var requestSpan: Duration = .seconds(12)
 
     var chunkBytesMax: Int { max(batchBytes, requestBytes) }
   }
@@ -219,7 +221,7 @@ struct RecordAccumulator {
 
   /// Takes the next batches of a ready partition; nil if nothing is left.
   mutating func take(_ slot: Slot) -> ProduceRun? {
-    let run = queues[slot].take(slot: slot, bytesMax: limits.requestBytes)
+    let run = queues[slot].take(slot: slot, limits: limits)
     queues[slot].isListed = queues[slot].isReady
     return run
   }

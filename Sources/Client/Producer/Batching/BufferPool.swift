@@ -3,7 +3,7 @@ internal import Synchronization
 
 /// A bounded pool of buffers for unacknowledged records.
 ///
-/// Invariant: `outstandingBytes <= bytesMax`. A buffer returns to the pool automatically when its last slice is
+/// New records get memory only within `bytesMax`. A buffer returns to the pool automatically when its last slice is
 /// released, on whichever thread that happens.
 final class BufferPool: Sendable {
   private struct State {
@@ -42,17 +42,27 @@ final class BufferPool: Sendable {
   /// A buffer of at least `capacity` bytes; nil if that would exceed the limit. `onRoom` then signals when to retry.
   func allocate(_ capacity: Int) -> ByteStorage? {
     let size = Self.rounded(capacity)
-    let found: Address?? = state.withLock { state in
-      guard state.outstandingBytes + size <= bytesMax else {
-        state.isWanted = true
-        return .none
-      }
-      state.outstandingBytes += size
-      guard let address = state.cached[size.trailingZeroBitCount].popLast() else { return .some(nil) }
-      state.cachedBytes -= size
-      return .some(address)
+    let hasRoom = state.withLock { state in
+      let hasRoom = state.outstandingBytes + size <= bytesMax
+      if hasRoom { state.outstandingBytes += size } else { state.isWanted = true }
+      return hasRoom
     }
-    guard let found else { return nil }
+    return hasRoom ? buffer(size) : nil
+  }
+
+  /// A buffer of at least `capacity` bytes, even beyond the limit, for the contents of buffers that are then released.
+  func allocateInExchange(_ capacity: Int) -> ByteStorage {
+    let size = Self.rounded(capacity)
+    state.withLock { $0.outstandingBytes += size }
+    return buffer(size)
+  }
+
+  private func buffer(_ size: Int) -> ByteStorage {
+    let found = state.withLock { state -> Address? in
+      guard let address = state.cached[size.trailingZeroBitCount].popLast() else { return nil }
+      state.cachedBytes -= size
+      return address
+    }
     let base = found?.pointer ?? .allocate(byteCount: size, alignment: 16)
     return ByteStorage(base: base, capacity: size) { [self] base, size in give(back: Address(pointer: base), size) }
   }
