@@ -224,6 +224,30 @@ struct ProducerStatesTests {
     #expect(producers.verdict(on: try batch(3)) == .next)
   }
 
+  @Test(
+    "requests of many batches can be cut off anywhere, and their producer goes on there", arguments: [0, 2, 70, 299])
+  func manyBatches(kept: Int32) throws {
+    var producers = ProducerStates()
+    // Five requests of 60 batches with two records each, and other producers' records between them.
+    func offset(_ number: Int32) -> Offset { Offset(Int64(2 * number + 10 * (number / 60))) }
+    func pair(_ number: Int32) throws -> RecordBatchHeader {
+      try header(2, producer: ProducerStamp(id: ProducerID(7), epoch: ProducerEpoch(0), baseSequence: 2 * number))
+    }
+    for number in 0..<300 as Range<Int32> {
+      producers.note(try pair(number), at: offset(number), now: Bench.now)
+    }
+    producers = producers.before(offset(kept))
+    #expect(producers.verdict(on: try pair(kept)) == .next)
+    #expect(producers.verdict(on: try pair(kept + 1)) != .next)
+    for number in 0..<kept {
+      switch producers.verdict(on: try pair(number)) {
+      case .duplicate(let base, _, _): #expect(base == offset(number))
+      case .old(let end): #expect(end > offset(number))
+      case .next, .refused: Issue.record("batch \(number) is not known to be in the log")
+      }
+    }
+  }
+
   @Test("producers that have been silent for long are forgotten")
   func expiry() throws {
     var producers = ProducerStates()

@@ -8,12 +8,12 @@ public import RecordBatch
 /// acknowledged. So a producer stays known when the log's end is truncated, unless an unclean election discards
 /// acknowledged records.
 public struct ProducerStates: Hashable, Sendable {
-  /// A batch written by a producer.
+  /// A batch written by a producer, or several that follow each other in the log.
   struct Batch: Hashable, Sendable {
     let epoch: ProducerEpoch
     let firstSequence: Int32
-    let lastSequence: Int32
-    let lastOffsetDelta: Int32
+    var lastSequence: Int32
+    var lastOffsetDelta: Int32
     let baseOffset: Offset
     let maxTimestamp: Timestamp
 
@@ -31,11 +31,20 @@ public struct ProducerStates: Hashable, Sendable {
     mutating func wrote(_ batch: Batch, acknowledgedEnd: Offset, now: Timestamp) {
       batches.append(batch)
       lastSeen = now
-      while batches.count > ProducerStates.batchesMin,
-        batches[1].lastOffset < acknowledgedEnd || batches.count > ProducerStates.batchesMax
-      {
-        batches.removeFirst()
+      while batches.count > ProducerStates.batchesMin, batches[1].lastOffset < acknowledgedEnd { batches.removeFirst() }
+      if batches.count > ProducerStates.batchesMax { makeRoom() }
+    }
+
+    /// Remembers the oldest neighbours as one, because a request can have any number of batches. If there are none, the
+    /// oldest batch is forgotten.
+    private mutating func makeRoom() {
+      for index in 1..<batches.count - ProducerStates.batchesMin {
+        guard let both = batches[index - 1].joined(with: batches[index]) else { continue }
+        batches[index - 1] = both
+        batches.remove(at: index)
+        return
       }
+      batches.removeFirst()
     }
   }
 
@@ -53,7 +62,7 @@ public struct ProducerStates: Hashable, Sendable {
 
   /// The number of batches remembered per producer.
   static let batchesMin = 5
-  /// The maximum number remembered while none is acknowledged: five requests of a dozen batches each.
+  /// The maximum number remembered while none is acknowledged.
   static let batchesMax = 64
   /// The maximum number of producers. Beyond it, those that have not written for the longest time are forgotten.
   static let producersMax = 65_536
@@ -176,7 +185,7 @@ public struct ProducerStates: Hashable, Sendable {
     var earlier = self
     earlier.producers = producers.compactMapValues { producer in
       var producer = producer
-      producer.batches.removeAll { $0.lastOffset >= offset }
+      producer.batches = producer.batches.compactMap { $0.part(before: offset) }
       return producer.batches.isEmpty ? nil : producer
     }
     return earlier
@@ -206,6 +215,27 @@ extension ProducerStates.Batch {
   func isBehind(_ other: Self) -> Bool {
     guard epoch == other.epoch else { return epoch > other.epoch }
     return ProducerStates.isBehind(lastSequence, other.lastSequence)
+  }
+
+  /// Both as one; nil unless `next` continues the offsets and the sequence numbers.
+  func joined(with next: Self) -> Self? {
+    guard next.epoch == epoch, next.baseOffset == lastOffset + 1,
+      next.firstSequence == ProducerStates.sequence(lastSequence, plus: 1),
+      let delta = Int32(exactly: next.lastOffset - baseOffset)
+    else { return nil }
+    return ending(after: delta)
+  }
+
+  /// The part with offsets before `offset`; nil if there is none.
+  func part(before offset: Offset) -> Self? {
+    guard baseOffset < offset else { return nil }
+    return lastOffset < offset ? self : ending(after: Int32(offset - baseOffset - 1))
+  }
+
+  private func ending(after delta: Int32) -> Self {
+    var batch = self
+    (batch.lastOffsetDelta, batch.lastSequence) = (delta, ProducerStates.sequence(firstSequence, plus: Int64(delta)))
+    return batch
   }
 
   /// Creates the state for a batch at `baseOffset`; nil if it has no sequence number.
