@@ -9,7 +9,6 @@ internal import Transport
 
 /// Registers a broker with the coordinator and renews its lease.
 struct BrokerMembership: MembershipCalls {
-  private static let registrationTimeout = Duration.seconds(3)
   private static let clockToleranceMs: Int64 = 10_000
   let coordinators: Channel
   let name: NodeName
@@ -39,7 +38,7 @@ struct BrokerMembership: MembershipCalls {
     let response = try await answer {
       try await coordinators.unary(
         NewswireInternalV1.BrokerLifecycle.registerBroker, request,
-        options: CallOptions(timeout: Self.registrationTimeout, waitForReady: true))
+        options: CallOptions(timeout: Membership.registrationTimeout, waitForReady: true))
     }
     folders.note(incarnation, epoch: response.brokerEpoch, health)
     health.registered()

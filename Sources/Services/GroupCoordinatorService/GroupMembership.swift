@@ -9,8 +9,6 @@ internal import Transport
 
 /// Registers a group coordinator with the coordinator and renews its lease.
 final class GroupMembershipCalls: MembershipCalls {
-  private static let registrationTimeout = Duration.seconds(3)
-
   private let environment: NodeEnvironment
   private let coordinators: Channel
   private let incarnation: UUID128
@@ -38,7 +36,7 @@ final class GroupMembershipCalls: MembershipCalls {
     let response = try await keepingLease(\.leaseMs) { [coordinators] in
       try await coordinators.unary(
         NewswireInternalV1.GroupLifecycle.registerGroupCoordinator, request,
-        options: CallOptions(timeout: Self.registrationTimeout, waitForReady: true))
+        options: CallOptions(timeout: Membership.registrationTimeout, waitForReady: true))
     }
     return try MembershipGrant(
       epoch: response.nodeEpoch, cluster: response.clusterID, heartbeatIntervalMs: response.heartbeatIntervalMs,

@@ -57,6 +57,9 @@ public final class Membership: Sendable {
     var isOver = false
   }
 
+  /// How long a node waits for the answer to a registration before it asks again.
+  public static let registrationTimeout = Duration.seconds(3)
+
   private let calls: any MembershipCalls
   private let view: MetadataView
   private let logger: Logger
