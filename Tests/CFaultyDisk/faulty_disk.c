@@ -297,11 +297,13 @@ int close(int fd) {
   return result;
 }
 
-int rename(const char *path, const char *to) {
+int renameat2(int folder, const char *path, int to_folder, const char *to, unsigned flags) {
   struct fate fate;
   if (meets_a_rule(faulty_rename, -1, path, &fate) && fate.error != 0) return failed(fate.error);
-  return (int)syscall(SYS_renameat2, AT_FDCWD, path, AT_FDCWD, to, 0);
+  return (int)syscall(SYS_renameat2, folder, path, to_folder, to, flags);
 }
+
+int rename(const char *path, const char *to) { return renameat2(AT_FDCWD, path, AT_FDCWD, to, 0); }
 
 int unlink(const char *path) {
   struct fate fate;

@@ -2,12 +2,16 @@
 
 import random
 import time
+from concurrent.futures import ThreadPoolExecutor
 
+import grpc
 import pytest
 
 from Crashes.load import BrokenPromise, Load
 from Crashes.nodes import SERVICES, DidNotStart, Nodes
 from Crashes.rounds import crash_again_and_again
+from Harness.cluster import until
+from Harness.stubs import broker, types
 
 
 # A group coordinator's data is stored on the broker, so both machines fail together.
@@ -62,3 +66,43 @@ def test_the_check_notices_when_a_sync_does_nothing(scratch, seed, service, sync
         with pytest.raises((BrokenPromise, DidNotStart)) as noticed:
             load.verify(patience=5)
         print(noticed.value)
+
+
+def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratch, seed):
+    """Each request rolls the segments of most partitions, whose manifests then alternate between two files."""
+    chance = random.Random(seed)
+    acknowledged = set()
+
+    def write_until_killed():
+        for _ in range(1000):
+            keys = [chance.randbytes(8) for _ in range(200)]
+            records = [types.Record(key=key, value=bytes(400)) for key in keys]
+            request = broker.ProduceRequest(topic="wide", acks=broker.ACKS_ALL, records=records)
+            try:
+                places = cluster.broker().Produce(request, timeout=10).partitions
+            except grpc.RpcError:
+                return
+            if not any(place.HasField("error") for place in places):
+                acknowledged.update(keys)
+
+    def stored():
+        whole = broker.ConsumePartition(topic="wide", beginning=True)
+        request = broker.ConsumeRequest(partitions=[whole], until_end=True)
+        answers = list(cluster.broker().Consume(request, timeout=30, wait_for_ready=True))
+        assert not [answer.error for answer in answers if answer.HasField("error")]
+        return {record.key for answer in answers for record in answer.records}
+
+    with Nodes(scratch, fragile=True) as cluster, ThreadPoolExecutor() as pool:
+        cluster.create_topic("wide", partitions=24, **{"segment.bytes": "4096"})
+        for _ in range(8):
+            wanted = len(acknowledged) + 600
+            writer = pool.submit(write_until_killed)
+            until("three requests", lambda: len(acknowledged) >= wanted)
+            time.sleep(chance.uniform(0, 0.05))
+            cluster.kill("broker")
+            writer.result()
+            cluster.lose_power("broker", chance.choice(["lost", "pages"]), chance.random())
+            cluster.revive("broker")
+            cluster.wait_until_serving()
+            assert acknowledged <= stored()
+        assert any(path.stat().st_size for path in cluster.folder("broker").rglob("manifest.new"))

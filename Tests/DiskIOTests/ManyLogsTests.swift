@@ -104,6 +104,40 @@ struct ManyLogsTests {
     }
   }
 
+  /// Appends to all logs, and takes their checkpoints in one tick.
+  private func checkpoint(_ logs: [TestLog]) async throws {
+    for log in logs { _ = try await log.append([batch(2)], sync: .never) }
+    try await logs[0].get { _ in for log in logs { log.bound.value.takeCheckpoint() } }
+    for log in logs {
+      while try await log.get({ $0.isCheckpointing }) { try await Task.sleep(for: .milliseconds(5)) }
+    }
+  }
+
+  private func inode(_ path: String) -> UInt? {
+    var status = stat()
+    return stat(path, &status) == 0 ? UInt(status.st_ino) : nil
+  }
+
+  @Test("frequent checkpoints alternate between two files, of which closing leaves one")
+  func alternating() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (folder, configuration) = (try bench.folder(), LogConfiguration(checkpointBytes: 2560))
+    var logs: [TestLog] = []
+    for index in 0..<Self.logsCount { logs.append(try await bench.open(folder, index, configuration)) }
+    let manifest = "\(bench.path)/\(Workbench.partition(0))/manifest"
+    let first = try #require(inode(manifest))
+    try await checkpoint(logs)
+    #expect(inode(manifest + ".new") == first)
+    // The next manifest is shorter than what it overwrites.
+    #expect(truncate(manifest + ".new", 10_000) == 0)
+    try await checkpoint(logs)
+    #expect(inode(manifest) == first)
+    #expect(try Manifest(decoding: Array(Data(contentsOf: URL(filePath: manifest)))).checkpointOffset == Offset(4))
+    for result in await close(logs) { try result.get() }
+    #expect(inode(manifest + ".new") == nil)
+  }
+
   /// The folder of a killed process that was using all logs, each with two records on the disk.
   private func killed() async throws -> Workbench {
     let bench = try Workbench()

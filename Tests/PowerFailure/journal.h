@@ -19,6 +19,7 @@ enum journal_kind {
   JOURNAL_RENAME = 6,    // `path` in folder `inode` becomes `path2` in folder `inode2`; what was there is kept as `offset`
   JOURNAL_REMOVE = 7,    // `path` disappears from folder `inode`; it is kept as `offset`, 0 for a folder
   JOURNAL_VOID = 8,      // the change number `offset` of this process failed
+  JOURNAL_SWAP = 9,      // `path` in folder `inode`, which is the file `offset`, swaps with `path2` in folder `inode2`
 };
 
 struct journal_entry {

@@ -16,7 +16,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-FILE, WRITE, TRUNCATE, SYNC, CREATE, RENAME, REMOVE, VOID = range(1, 9)
+FILE, WRITE, TRUNCATE, SYNC, CREATE, RENAME, REMOVE, VOID, SWAP = range(1, 10)
+OF_NAMES = (CREATE, RENAME, REMOVE, SWAP)
 HEAD = struct.Struct("<IIQQQQQQQIIQ")
 MAGIC = 0x4C465750
 PAGE = 4096
@@ -74,13 +75,13 @@ class PowerFailure:
     def run(self):
         """Undoes everything that was not durable, and returns the number of changes undone."""
         lost = self.lost_changes()
-        names = sorted(c.time for c in lost if c.kind in (CREATE, RENAME, REMOVE))
+        names = sorted(c.time for c in lost if c.kind in OF_NAMES)
         kept_until = 0
         if self.mode == "pages" and names:
             kept_until = self.random.choice([0, *names])
         pages = self.remember_pages(lost) if self.mode == "pages" else {}
         for change in reversed(lost):
-            if change.kind in (CREATE, RENAME, REMOVE) and change.time <= kept_until:
+            if change.kind in OF_NAMES and change.time <= kept_until:
                 continue
             self.undone += 1
             self.undo(change)
@@ -124,7 +125,7 @@ class PowerFailure:
         for c in changes:
             if c.kind in (FILE, SYNC) or not self.is_ours(c.path or homes.get(c.inode, "")):
                 continue
-            folders = [c.inode, c.inode2] if c.kind == RENAME else [c.inode]
+            folders = [c.inode, c.inode2] if c.kind in (RENAME, SWAP) else [c.inode]
             if whole < c.time and all(durable.get(inode, 0) < c.time for inode in folders):
                 lost.append(c)
         return lost
@@ -185,6 +186,13 @@ class PowerFailure:
                 os.rename(target, place)
                 if change.offset and self.kept(change).exists():
                     os.link(self.kept(change), target)
+        elif change.kind == SWAP:
+            target = self.place(change.inode2, change.path2)
+            # The last change of a process may have been recorded but not made.
+            if target is not None and target.exists() and target.stat().st_ino == change.offset:
+                aside = place.with_name(place.name + ".aside")
+                for old, new in (place, aside), (target, place), (aside, target):
+                    os.rename(old, new)
         elif change.kind == REMOVE and not place.exists():
             if change.offset:
                 os.link(self.kept(change), place)

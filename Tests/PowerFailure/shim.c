@@ -347,12 +347,13 @@ int renameat2(int from, const char *old, int to, const char *new, unsigned flags
   bool is_ours = locate(from, old, &a);
   if (is_ours != locate(to, new, &b)) journal_give_up("a rename across the root's border");
   if (!is_ours || !a.exists) return (int)syscall(SYS_renameat2, from, old, to, new, flags);
-  if (flags & ~RENAME_NOREPLACE) journal_give_up("a rename that exchanges");
+  if (flags & RENAME_WHITEOUT) journal_give_up("a rename that leaves a whiteout");
   journal_lock();
-  uint64_t kept = b.exists && !S_ISDIR(b.status.st_mode) ? journal_keep(b.path) : 0;
+  bool swaps = flags & RENAME_EXCHANGE;
+  uint64_t kept = !swaps && b.exists && !S_ISDIR(b.status.st_mode) ? journal_keep(b.path) : 0;
   CHANGING(
-      ENTRY(.kind = JOURNAL_RENAME, .inode = a.folder, .inode2 = b.folder, .offset = kept, .path = a.path,
-            .path2 = b.path),
+      ENTRY(.kind = swaps ? JOURNAL_SWAP : JOURNAL_RENAME, .inode = a.folder, .inode2 = b.folder,
+            .offset = swaps ? a.status.st_ino : kept, .path = a.path, .path2 = b.path),
       syscall(SYS_renameat2, from, old, to, new, flags));
 }
 

@@ -112,6 +112,15 @@ def test_a_rename_is_undone_when_its_folder_was_not_synced(disk):
     assert disk.after_power_failure(REPLACE) == {"file": b"old"}
 
 
+@pytest.mark.parametrize("is_synced", [False, True])
+def test_swapped_names_are_durable_when_their_folder_is_synced(disk, is_synced):
+    disk.put("a", b"first")
+    disk.put("b", b"second")
+    script = 'import ctypes; assert ctypes.CDLL(None).renameat2(-100, b"a", -100, b"b", 2) == 0\n'
+    found = disk.after_power_failure(script + SYNC_FOLDER * is_synced)
+    assert (found["a"], found["b"]) == ((b"second", b"first") if is_synced else (b"first", b"second"))
+
+
 def test_a_rename_without_a_sync_of_the_file_keeps_the_name_and_loses_the_content(disk):
     disk.put("file", b"old")
     assert disk.after_power_failure(REPLACE.replace("os.fsync(f)\n", "") + SYNC_FOLDER) == {"file": b""}

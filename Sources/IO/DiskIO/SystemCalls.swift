@@ -228,21 +228,35 @@ enum SystemCalls {
 
   private static let besideSuffix = ".new"
 
-  /// Writes a new file next to `name`, without syncing it. After a failure, it does not exist.
+  /// Writes a file next to `name`, without syncing it, over one that is there. After a failure, it does not exist.
   static func writeBeside(_ name: String, in folder: String, _ bytes: [UInt8]) throws(LogFailure) {
     let beside = folder + "/" + name + besideSuffix
-    let descriptor = try open(beside, flags: O_CREAT | O_TRUNC)
+    let descriptor = try open(beside, flags: O_CREAT)
     defer { close(descriptor) }
-    do { try write(descriptor, bytes, at: 0, file: beside) } catch {
+    do {
+      // A block that is only partly overwritten would have to be read first.
+      let padding = lseek(descriptor, 0, SEEK_END) > 0 ? 4096 - bytes.count % 4096 : 0
+      try write(descriptor, bytes + repeatElement(0, count: padding), at: 0, file: beside)
+      if padding > 0 { try cut(descriptor, to: bytes.count, file: beside) }
+    } catch {
       unlink(beside)
       throw error
     }
   }
 
   /// Renames the file written by `writeBeside` to `name`, without syncing the folder.
-  static func replaceByBeside(_ name: String, in folder: String) throws(LogFailure) {
+  ///
+  /// With `keepsOld`, the two swap their names if the file system can do that. Overwriting the old file the next time
+  /// costs a third of deleting it and creating another. The folder must have been synced by then.
+  static func replaceByBeside(_ name: String, in folder: String, keepsOld: Bool) throws(LogFailure) {
     let path = folder + "/" + name
-    guard rename(path + besideSuffix, path) == 0 else { throw failure("renaming", path + besideSuffix) }
+    let beside = path + besideSuffix
+    if keepsOld {
+      let code = -newswire_swap_names(beside, path)
+      if code == 0 { return }
+      guard [ENOENT, EINVAL, ENOSYS, EOPNOTSUPP].contains(code) else { throw failure("renaming", beside, code: code) }
+    }
+    guard rename(beside, path) == 0 else { throw failure("renaming", beside) }
   }
 
   /// The contents of a small file; nil if it does not exist.

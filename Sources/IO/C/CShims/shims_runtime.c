@@ -8,6 +8,7 @@
 #include <netinet/tcp.h>
 #include <pthread.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
@@ -91,6 +92,10 @@ int newswire_sync_file_system(int fd) {
   struct statvfs status;
   if (fstatvfs(fd, &status) != 0) return -errno;
   return status.f_flag & ST_RDONLY ? -EROFS : 0;
+}
+
+int newswire_swap_names(const char *path, const char *other) {
+  return renameat2(AT_FDCWD, path, AT_FDCWD, other, RENAME_EXCHANGE) == 0 ? 0 : -errno;
 }
 
 int newswire_begin_sync(int fd) {

@@ -34,6 +34,9 @@ int newswire_local_address(int fd, char *host, size_t host_size, int *port);
 /// Syncs the whole file system that contains `fd`. Negative errno on failure.
 int newswire_sync_file_system(int fd);
 
+/// Atomically swaps the names of two files. Negative errno on failure.
+int newswire_swap_names(const char *path, const char *other);
+
 /// Starts writing the file's dirty pages to disk. They are durable only after a sync. Negative errno on failure.
 int newswire_begin_sync(int fd);
 

@@ -208,11 +208,16 @@ final class LogWriter: @unchecked Sendable {
     }
   }
 
-  /// Renames the new manifest over the old one, after a sync of the whole disk. Returns false after a failure.
-  func replaceManifest(_ whole: Result<Void, LogFailure>) -> Bool {
-    attemptStep { () throws(LogFailure) in
+  /// Puts the new manifest in the old one's place, after a sync of the whole disk. Returns false after a failure.
+  ///
+  /// While checkpoints `areFrequent`, the old file is kept for the next one, unless the log is being closed or the
+  /// disk is full.
+  func replaceManifest(_ whole: Result<Void, LogFailure>, areFrequent: Bool) -> Bool {
+    guard case .manifest(let checkpoint, _) = stop?.matter else { return false }
+    let keepsOld = areFrequent && !checkpoint.isClean && files.reserve.isKept
+    return attemptStep { () throws(LogFailure) in
       try whole.get()
-      try SystemCalls.replaceByBeside(LogFile.manifest.name, in: self.files.path)
+      try SystemCalls.replaceByBeside(LogFile.manifest.name, in: self.files.path, keepsOld: keepsOld)
     }
   }
 

@@ -348,7 +348,7 @@ extension PartitionLog {
   public func checkManifest(completion: @escaping (Result<Bool, LogFailure>) -> Void) {
     let check = log.manifestCheck
     look { (files) throws(LogFailure) in
-      // Each new manifest is a new file, so an open one may be outdated.
+      // Each new manifest is another file, so an open one may be outdated.
       files.forget(.manifest)
       defer { files.forget(.manifest) }
       let reading = DiskReading(files: files, memory: AlignedMemory())

@@ -11,6 +11,8 @@ internal import SegmentedLog
 final class GroupSync {
   /// Writing back starts early once this much has been written, and as much is left.
   private static let aheadBytes = 1 << 20
+  /// So many checkpoints at once show that they are frequent, and worth a second manifest file for each log.
+  private static let frequentCount = 8
 
   private var folder: (descriptor: Int32, path: String)?
   private var choice = SyncChoice()
@@ -107,7 +109,8 @@ final class GroupSync {
     replacing = replacing.filter { $0.writeManifest() }
     let written = syncWhole()
     for writer in others { writer.passStop(written) }
-    replacing = replacing.filter { $0.replaceManifest(written) }
+    let areFrequent = replacing.count >= Self.frequentCount
+    replacing = replacing.filter { $0.replaceManifest(written, areFrequent: areFrequent) }
     guard !replacing.isEmpty else { return }
     let replaced = syncWhole()
     for writer in replacing { writer.passStop(replaced) }
