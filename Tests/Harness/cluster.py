@@ -87,6 +87,13 @@ def suspend(pid):
     until("the process stops", lambda: not any(map(is_running, Path(f"/proc/{pid}/task").glob("*/status"))))
 
 
+def handles(pid, number):
+    """True if a process has a handler for a signal."""
+    status = Path(f"/proc/{pid}/status").read_text()
+    caught = int(status.partition("SigCgt:")[2].split()[0], 16)
+    return bool(caught & (1 << (number - 1)))
+
+
 class Cluster:
     """A `newswire dev` that always ends everything it has started."""
 

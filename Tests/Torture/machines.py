@@ -8,7 +8,7 @@ from pathlib import Path
 import grpc
 
 from Harness import stubs
-from Harness.cluster import free_port_base, programs, until
+from Harness.cluster import free_port_base, handles, programs, until
 from Torture.disks import Disk
 from Torture.network import CLIENT, Network
 from Torture.proxies import Proxies
@@ -105,8 +105,10 @@ class Machines:
 
     def terminate(self, machine):
         """Begins a clean shutdown."""
-        self.ending[machine] = self.processes.pop(machine)
-        self.ending[machine].terminate()
+        process = self.ending[machine] = self.processes.pop(machine)
+        # A program that is still being loaded would simply be killed.
+        until(f"{machine}'s handler", lambda: process.poll() is not None or handles(process.pid, signal.SIGTERM))
+        process.terminate()
 
     def has_ended(self, machine):
         """True once the process has stopped after a clean shutdown."""

@@ -229,3 +229,11 @@ def report(torture, faults):
         torture.say(f"{producer.name}: {dict(producer.failures)}")
     for reader in torture.readers:
         torture.say(f"reader of partition {reader.partition}: {dict(reader.failures)}")
+
+
+def test_a_broker_can_be_ended_in_order_as_soon_as_it_was_started(scratch):
+    with Machines(scratch) as machines:
+        machines.kill("broker-1")
+        machines.start("broker-1")
+        machines.terminate("broker-1")
+        until("the broker's end", lambda: machines.has_ended("broker-1"))

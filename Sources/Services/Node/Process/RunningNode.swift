@@ -55,7 +55,7 @@ struct RunningNode: Sendable {
       metrics: Metrics(), health: HealthService(services: kind.services), view: MetadataView(),
       fail: { wish.yield(.giveUp("\($0)")) })
 
-    Self.heedSignals(on: loops.loops[0], wish)
+    await Self.heedSignals(on: loops.loops[0], wish)
     let figures = NodeMetrics(environment)
     service = try await kind.make(environment)
     let metadataCalls = MetadataCalls(view: environment.view)
@@ -86,8 +86,9 @@ struct RunningNode: Sendable {
     watchCertificate()
   }
 
-  private static func heedSignals(on loop: EventLoop, _ wish: AsyncStream<Wish>.Continuation) {
-    loop.execute {
+  /// Returns once the handlers are in place, so that no signal ends a process that has opened its files.
+  private static func heedSignals(on loop: EventLoop, _ wish: AsyncStream<Wish>.Continuation) async {
+    await withTaskExecutorPreference(loop) {
       for (number, name) in [(SIGTERM, "SIGTERM"), (SIGINT, "SIGINT")] {
         loop.onSignal(number) { wish.yield(.stop(name)) }
       }
