@@ -34,6 +34,23 @@ struct DamageTests {
     #expect(try host.read(from: Offset(0), bytesMax: 1 << 20)?.bytes == Array(batches.dropLast().joined()))
   }
 
+  @Test("batches that were recovered stay in doubt over restarts, until the log is appended to")
+  func doubt() throws {
+    let (host, _) = try killed()
+    func restart() throws {
+      host.ask { log, effects in log.close(into: &effects) }
+      try host.perform()
+      #expect(try host.reopen().wasClean)
+    }
+    try host.reopen()
+    #expect(host.log.isEndInDoubt)
+    try restart()
+    #expect(host.log.isEndInDoubt)
+    try host.append(batch())
+    try restart()
+    #expect(!host.log.isEndInDoubt)
+  }
+
   @Test("noise behind the last batch is cut off")
   func noise() throws {
     let (host, batches) = try killed()

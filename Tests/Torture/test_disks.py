@@ -260,7 +260,8 @@ def test_a_flipped_bit_is_found_and_mended_from_the_others(cluster, is_leader):
     writer.verify()
 
 
-def test_a_batch_that_was_never_replicated_does_not_pass_for_its_successor_by_a_flipped_epoch(cluster):
+@pytest.mark.parametrize("is_restarted_alone", [False, True], ids=["at once", "after another restart"])
+def test_a_flipped_epoch_does_not_make_a_lost_batch_pass_for_its_successor(cluster, is_restarted_alone):
     writer = cluster.prepare()
     partition = cluster.leaders().index(2)
     links = every_pair("broker-2", BROKERS)
@@ -278,6 +279,11 @@ def test_a_batch_that_was_never_replicated_does_not_pass_for_its_successor_by_a_
     with open(segment, "r+b") as file:
         file.seek(position + 12)
         file.write(cluster.partitions(TOPIC)[partition].leader_epoch.to_bytes(4, "big"))
+    if is_restarted_alone:
+        cluster.start("broker-2")
+        until("its recovery", lambda: f'{segment.parent.name}","scanned"' in cluster.log("broker-2").read_text())
+        cluster.terminate("broker-2")
+        until("its end", lambda: cluster.has_ended("broker-2"))
     cluster.join(links)
     cluster.start("broker-2")
     cluster.wait_until_equal()

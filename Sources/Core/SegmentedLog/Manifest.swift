@@ -35,6 +35,8 @@ public struct Manifest: Hashable, Sendable {
   public var checkpointOffset: Offset
   /// True if the log was closed cleanly at this checkpoint.
   public var isClean: Bool
+  /// See `SegmentedLog.isEndInDoubt`.
+  public var isEndInDoubt: Bool
   /// All segments, oldest first; at least one.
   public var segments: [Segment]
   /// The leader epochs up to the checkpoint.
@@ -46,6 +48,8 @@ public struct Manifest: Hashable, Sendable {
 
   static let kind: UInt32 = 0x4e57_4c4d
   static let version: UInt16 = 6
+  /// The bits of one byte. A program that knows only the first takes any other value for a log that was not closed.
+  private static let (cleanFlag, doubtFlag): (UInt8, UInt8) = (1, 2)
   /// Larger files are rejected. With the maximum number of producers and batches, a manifest takes 150 MB.
   static let bytesMax = 256 << 20
 
@@ -56,7 +60,7 @@ public struct Manifest: Hashable, Sendable {
     body.appendBigEndian(partition.partition.rawValue)
     body.appendBigEndian(logStartOffset.rawValue)
     body.appendBigEndian(checkpointOffset.rawValue)
-    body.append(isClean ? 1 : 0)
+    body.append((isClean ? Self.cleanFlag : 0) | (isEndInDoubt ? Self.doubtFlag : 0))
     body.appendBigEndian(UInt32(segments.count))
     for segment in segments {
       body.appendBigEndian(segment.base.rawValue)
@@ -92,7 +96,8 @@ public struct Manifest: Hashable, Sendable {
     partition = TopicPartition(topic: topic, partition: PartitionIndex(try reader.number(Int32.self)))
     logStartOffset = Offset(try reader.number(Int64.self))
     checkpointOffset = Offset(try reader.number(Int64.self))
-    isClean = try reader.number(UInt8.self) == 1
+    let flags = try reader.number(UInt8.self)
+    (isClean, isEndInDoubt) = (flags & Self.cleanFlag != 0, flags & Self.doubtFlag != 0)
     let segmentsCount = try reader.count(bytesEach: 45)
     segments = []
     for _ in 0..<segmentsCount { segments.append(try Segment(from: &reader, version: version)) }
@@ -113,13 +118,14 @@ public struct Manifest: Hashable, Sendable {
   }
 
   init(
-    partition: TopicPartition, logStartOffset: Offset, checkpointOffset: Offset, isClean: Bool, segments: [Segment],
-    epochs: LeaderEpochHistory, producers: ProducerStates, cleaned: CleanedState
+    partition: TopicPartition, logStartOffset: Offset, checkpointOffset: Offset, isClean: Bool, isEndInDoubt: Bool,
+    segments: [Segment], epochs: LeaderEpochHistory, producers: ProducerStates, cleaned: CleanedState
   ) {
     self.partition = partition
     self.logStartOffset = logStartOffset
     self.checkpointOffset = checkpointOffset
     self.isClean = isClean
+    self.isEndInDoubt = isEndInDoubt
     self.segments = segments
     self.epochs = epochs
     self.producers = producers

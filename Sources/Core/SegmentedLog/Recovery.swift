@@ -169,6 +169,7 @@ public struct Recovery: Sendable {
     var tail = TailScan(log: log, start: start, now: time)
     let finding = try tail.run(on: storage, recordsSize: recordsSize)
     log = tail.log
+    if log.logEndOffset > manifest.checkpointOffset { log.isEndInDoubt = true }
     let report = RecoveryReport(
       wasClean: false, scannedBytes: recordsSize - start.position, cutBytes: recordsSize - log.end.position,
       finding: finding)

@@ -49,7 +49,7 @@ final class LocalPartition {
   private var readAsFollower: Instant?
   /// True while it does not follow its leader, because its disk hangs.
   private var isSuspended = false
-  var lastBatch: LastBatch
+  var lastBatch = LastBatch.unread
   private static let readersPatience = Duration.seconds(30)
   /// It is visited every turn for this many turns after an event, unless it is the only replica.
   private static let restlessTurns = 3
@@ -65,7 +65,6 @@ final class LocalPartition {
   ) {
     self.folder = folder
     self.lane = lane
-    lastBatch = opened.report.scannedBytes > 0 ? .unread : .trusted
     log = PartitionLog(opened, on: lane.disk)
     state = Partition(
       id: assignment.place, topic: assignment.topic, broker: broker, configuration: assignment.configuration,
@@ -293,7 +292,6 @@ final class LocalPartition {
       lane.metrics.bytesIn.add(bytes.count)
       lane.writtenBytes += bytes.count
       appendTurn = lane.visitTurn
-      lastBatch = .trusted
     } catch {
       logProgressed(error)
     }
@@ -426,7 +424,7 @@ final class LocalPartition {
 
   /// Takes the leader's answer to the position that this replica reported.
   func leaderAnswered(_ position: ReplicaPosition, _ answer: FollowerAnswer) {
-    if case .agreed = answer { lastBatch = .trusted }
+    if case .agreed = answer { log.isEndInDoubt = false }
     handle(.leaderAnswered(to: position, answer))
   }
 
@@ -472,7 +470,7 @@ final class LocalPartition {
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
   private func logCut(_ result: Result<Void, LogFailure>) {
-    if lastBatch != .trusted { lastBatch = .unread }
+    lastBatch = .unread
     switch result {
     case .success: handle(.logCut(log.ends))
     case .failure(let failure) where failure.isPassing:
