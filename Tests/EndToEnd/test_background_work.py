@@ -6,10 +6,10 @@ from pathlib import Path
 
 import grpc
 import pytest
-from test_bombs import MIB, peak_bytes
 
 from Harness import kafka
-from Harness.cluster import Cluster, resident_bytes, until
+from Harness.bombs import MIB
+from Harness.cluster import Cluster, peak_bytes, resident_bytes, until
 from Harness.stubs import broker, types
 
 SETTINGS = {

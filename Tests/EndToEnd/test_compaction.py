@@ -10,7 +10,9 @@ import grpc
 import pytest
 from google.protobuf.duration_pb2 import Duration
 
+from Harness.admin import again, every_log
 from Harness.cluster import Cluster, until
+from Harness.records import COMPACT, read_records
 from Harness.stubs import broker, groups, types
 
 SETTINGS = {
@@ -18,7 +20,6 @@ SETTINGS = {
     "NEWSWIRE_GROUPS_SESSION_TIMEOUT": "5s",
     "NEWSWIRE_GROUPS_HEARTBEAT": "1s",
 }
-COMPACT = {"cleanup.policy": "compact", "segment.bytes": "16384", "min.cleanable.dirty.ratio": "0.01"}
 
 
 @pytest.fixture(scope="module")
@@ -26,21 +27,6 @@ def cluster(tmp_path_factory):
     """Three brokers that constantly check for logs to clean."""
     with Cluster(tmp_path_factory.mktemp("compaction"), "--brokers", "3", environment=SETTINGS) as running:
         yield running
-
-
-def again(call, *rest, **options):
-    """Repeats a call until it is answered, as a client does after a lost connection.
-
-    Writes with an unknown outcome are repeated too: duplicates do not change a key's latest value."""
-
-    def answer():
-        try:
-            return call(*rest, timeout=20, wait_for_ready=True, **options)
-        except grpc.RpcError as error:
-            assert error.code() in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.UNKNOWN), error
-            return None
-
-    return until("an answer", answer, seconds=60)
 
 
 class Writer:
@@ -70,16 +56,6 @@ class Writer:
             assert not done.HasField("error"), done.error
 
 
-def read(cluster, topic, offset=None, number=1):
-    """Every record from an offset, or from the beginning."""
-    where = broker.ConsumePartition(topic=topic, partition=0)
-    if offset is not None:
-        where.offset = offset
-    request = broker.ConsumeRequest(partitions=[where], until_end=True)
-    answers = again(lambda *rest, **options: list(cluster.broker(number).Consume(*rest, **options)), request)
-    return [record for answer in answers for record in answer.records]
-
-
 def value(record):
     return record.value if record.HasField("value") else None
 
@@ -90,12 +66,6 @@ def latest(records):
     for record in records:
         found[record.key] = value(record)
     return {key: text for key, text in found.items() if text is not None}
-
-
-def every_log(cluster, topic):
-    """The brokers' descriptions of a topic's replicas."""
-    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic)])
-    return [log for number in (1, 2, 3) for log in again(cluster.broker(number).DescribeLogs, request).logs]
 
 
 def cleaned(cluster, topic, beyond):
@@ -121,7 +91,7 @@ def test_a_reader_ends_up_with_the_last_value_of_each_key(cluster, name):
 
     # Otherwise a record might be removed between two reads.
     held = until("the end of the cleaning", all_is_clean, seconds=60)
-    records = read(cluster, name)
+    records = read_records(cluster, name)
     assert latest(records) == {key: text for key, text in writer.latest.items() if text is not None}
     assert len(records) < writer.count * 3 // 4
     assert [record.offset for record in records] == sorted({record.offset for record in records})
@@ -131,7 +101,7 @@ def test_a_reader_ends_up_with_the_last_value_of_each_key(cluster, name):
     # Reading from an offset whose record was removed returns the next one, both as a record and as a batch.
     gone = next(offset for offset in range(writer.count) if offset not in {record.offset for record in records})
     expected = next(record for record in records if record.offset > gone)
-    assert read(cluster, name, offset=gone)[0] == expected
+    assert read_records(cluster, name, offset=gone)[0] == expected
     where = broker.FetchPartition(topic=name, partition=0, offset=gone)
     request = broker.FetchRequest(partitions=[where], max_wait=Duration(seconds=10))
     fetched = cluster.broker().Fetch(request, timeout=20).partitions[0]
@@ -178,7 +148,7 @@ def test_marks_of_deleted_keys_go_after_their_time(cluster, name):
     assert None in writer.latest.values()
 
     def without_marks():
-        records = read(cluster, name)
+        records = read_records(cluster, name)
         return all(value(record) is not None for record in records) and records
 
     records = until("the marks are gone", without_marks, seconds=60)
@@ -199,7 +169,7 @@ def test_brokers_killed_while_they_clean_lose_nothing(cluster, name):
     writer.write(40)
     cleaned(cluster, name, writer.count // 2)
     expected = {key: text for key, text in writer.latest.items() if text is not None}
-    assert latest(read(cluster, name)) == expected
+    assert latest(read_records(cluster, name)) == expected
 
     def are_equal():
         verified = cluster.run("partitions", "verify", name, "--output", "json")
@@ -239,7 +209,7 @@ def test_a_reader_learns_that_it_has_caught_up_although_the_last_records_are_gon
     cluster.create_topic("empty-end", replication_factor=3, **rules)
     for record in (types.Record(key=b"kept", value=b"v"), types.Record(key=b"gone")):
         again(cluster.broker().Produce, broker.ProduceRequest(topic="empty-end", partition=0, records=[record]))
-    until("the tombstone has expired", lambda: len(read(cluster, "empty-end")) == 1, seconds=60)
+    until("the tombstone has expired", lambda: len(read_records(cluster, "empty-end")) == 1, seconds=60)
     where = broker.ConsumePartition(topic="empty-end", partition=0, offset=0)
     for number in (1, 2, 3):
         answers = cluster.broker(number).Consume(broker.ConsumeRequest(partitions=[where], max_bytes=1), timeout=20)

@@ -12,11 +12,12 @@ import time
 
 import grpc
 import pytest
-from test_bombs import MIB, bomb, peak_bytes, produce, zstd
-from test_http2 import HEADERS_OF_CALL, PREFACE, SETTINGS, Peer, frame
 
 from Harness import kafka
-from Harness.cluster import Cluster
+from Harness.bombs import MIB, bomb, zstd
+from Harness.cluster import Cluster, peak_bytes
+from Harness.http2 import HEADERS_OF_CALL, PREFACE, SETTINGS, Peer, frame
+from Harness.records import produce_batches
 from Harness.stubs import broker, coordinator, groups, metadata, types
 
 WIDE = 2000
@@ -98,7 +99,7 @@ def test_records_with_millions_of_empty_headers_are_decoded_a_few_at_a_time(clus
         return kafka.varint(len(head) + 2 * headers) + head, 2 * headers
 
     packed = zstd([part for delta in range(count) for part in record(delta)])
-    produce(cluster, topic, kafka.encode([kafka.Record(b"")] * count, codec=4, compress=lambda _: packed))
+    produce_batches(cluster, topic, kafka.encode([kafka.Record(b"")] * count, codec=4, compress=lambda _: packed))
     request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic, beginning=True)])
     with others_are_served(cluster):
         answers = cluster.broker().Consume(request, timeout=60)
@@ -109,7 +110,7 @@ def test_records_with_millions_of_empty_headers_are_decoded_a_few_at_a_time(clus
 
 
 def test_a_large_batch_is_read_one_record_at_a_time(cluster, topic):
-    produce(cluster, topic, bomb("gzip", 300_000, 0))
+    produce_batches(cluster, topic, bomb("gzip", 300_000, 0))
     request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic, beginning=True)], max_bytes=1)
     with others_are_served(cluster):
         answers = cluster.broker().Consume(request, timeout=60)
@@ -123,7 +124,7 @@ def test_requests_that_are_given_up_are_not_decompressed(cluster, topic):
     request.timeout.FromMilliseconds(1)
     assert len(list(cluster.broker().ProduceStream(iter([request] * 2000), timeout=60))) == 2000
     began = time.monotonic()
-    produce(cluster, topic, bomb("zstd", 1, 3 * MIB))
+    produce_batches(cluster, topic, bomb("zstd", 1, 3 * MIB))
     assert time.monotonic() - began < 5
 
 

@@ -10,9 +10,10 @@ import grpc
 import pytest
 
 from Harness import stubs
+from Harness.admin import active, partition
 from Harness.cluster import Cluster, suspend, until
+from Harness.records import Numbered
 from Harness.stubs import broker, metadata, types
-from test_producers import Numbered
 
 BROKERS = (1, 2, 3)
 
@@ -22,16 +23,6 @@ def cluster(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("failover"), "--brokers", "3") as running:
         until("three brokers", lambda: len(active(running)) == 3)
         yield running
-
-
-def active(cluster):
-    nodes = cluster.metadata().DescribeCluster(metadata.DescribeClusterRequest(), timeout=10).nodes
-    return {n.id for n in nodes if n.role == metadata.NODE_ROLE_BROKER and n.state == metadata.NODE_STATE_ACTIVE}
-
-
-def partition(cluster, topic):
-    request = metadata.DescribeTopicsRequest(topics=[types.TopicReference(topic=topic)])
-    return cluster.metadata().DescribeTopics(request, timeout=20).topics[0].partitions[0]
 
 
 @pytest.fixture

@@ -11,10 +11,9 @@ import grpc
 import pytest
 
 from Harness import kafka, stubs
+from Harness.admin import active, command, wait_until_settled
 from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, types
-from test_failover import active
-from test_moving import command, whole
 
 PARTITIONS = range(6)
 
@@ -133,7 +132,7 @@ def test_a_read_that_is_under_way_when_its_replica_leaves_is_no_sign_of_loss(clu
 
     def move(to):
         command(cluster, "partitions", "reassign", f"{name}:0={to}")
-        whole(cluster, name, [[to]])
+        wait_until_settled(cluster, name, [[to]])
 
     cluster.create_topic(name, on=[1])
     for to in (2, 1):

@@ -2,7 +2,6 @@
 
 import re
 import socket
-import ssl
 import subprocess
 import time
 from pathlib import Path
@@ -10,27 +9,8 @@ from pathlib import Path
 import pytest
 
 from Harness.cluster import free_port_base, programs, until
+from Harness.http2 import HEADERS, HEADERS_OF_CALL, HEADERS_OF_STREAM, PREFACE, SETTINGS, Peer, frame
 from Harness.stubs import metadata
-
-PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-
-
-def frame(kind, flags=0, stream=0, payload=b""):
-    return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream.to_bytes(4, "big") + payload
-
-
-SETTINGS = frame(4)
-
-
-def headers_of(path):
-    """:method POST, :scheme https, :path, :authority a, content-type application/grpc."""
-    return b"\x83\x87\x44" + bytes([len(path)]) + path + b"\x41\x01a\x5f\x10application/grpc"
-
-
-HEADERS = headers_of(b"/")
-HEADERS_OF_CALL = headers_of(b"/newswire.v1.Broker/Produce")
-HEADERS_OF_STREAM = headers_of(b"/newswire.v1.Broker/ProduceStream")
-
 
 ROLES = ("coordinator", "broker", "group-coordinator")
 
@@ -176,56 +156,6 @@ def interop_server(cluster, tmp_path):
     finally:
         server.terminate()
         server.wait(20)
-
-
-class Peer:
-    """A client with correct TLS and arbitrary HTTP/2."""
-
-    def __init__(self, cluster, role="broker"):
-        context = ssl.create_default_context(cadata=cluster.file("NEWSWIRE_CA").decode())
-        context.load_cert_chain(cluster.settings["NEWSWIRE_CERT"], cluster.settings["NEWSWIRE_KEY"])
-        context.set_alpn_protocols(["h2"])
-        raw = socket.create_connection(("localhost", cluster.port(role)), 10)
-        self.socket = context.wrap_socket(raw, server_hostname="localhost")
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.socket.close()
-
-    def send(self, data):
-        """Sends as much as the peer accepts; false if it has closed the connection."""
-        try:
-            self.socket.sendall(data)
-            return True
-        except (ssl.SSLError, ConnectionError, TimeoutError):
-            return False
-
-    def frames_until(self, is_last):
-        """The received frames as (kind, flags, stream, payload), up to the first for which `is_last` is true."""
-        data, found = b"", []
-        self.socket.settimeout(10)
-        while not (found and is_last(found[-1])):
-            received = self.socket.recv(65536)
-            assert received, "the connection has ended"
-            data += received
-            while len(data) >= 9 + int.from_bytes(data[:3], "big") and not (found and is_last(found[-1])):
-                end = 9 + int.from_bytes(data[:3], "big")
-                found.append((data[3], data[4], int.from_bytes(data[5:9], "big"), data[9:end]))
-                data = data[end:]
-        return found
-
-    def is_closed_within(self, seconds):
-        self.socket.settimeout(seconds)
-        try:
-            while self.socket.recv(65536):
-                pass
-            return True
-        except TimeoutError:
-            return False
-        except (ssl.SSLError, ConnectionError):
-            return True
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from Harness.cluster import Cluster, programs, resident_bytes, until
+from Harness.records import is_written
 from Harness.stubs import broker, types
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
@@ -15,10 +16,6 @@ pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not 
 
 def request(topic, count, size):
     return broker.ProduceRequest(topic=topic, records=[types.Record(value=os.urandom(size)) for _ in range(count)])
-
-
-def is_written(answer):
-    return not answer.HasField("error") and not any(part.HasField("error") for part in answer.partitions)
 
 
 def stream_large_requests(client):

@@ -12,7 +12,9 @@ import pytest
 from google.protobuf.duration_pb2 import Duration
 
 from Harness import stubs
+from Harness.admin import active, command, partitions, wait_until_settled
 from Harness.cluster import Cluster, suspend, until
+from Harness.records import produce_lines
 
 BROKERS = 4
 
@@ -25,18 +27,6 @@ def brokers(tmp_path_factory):
     with Cluster(folder, "--brokers", str(BROKERS), environment=settings) as running:
         until("all brokers at work", lambda: len(active(running)) == BROKERS)
         yield running
-
-
-def active(cluster):
-    nodes = cluster.metadata().DescribeCluster(stubs.metadata.DescribeClusterRequest(), timeout=5).nodes
-    return {node.id for node in nodes if node.role == 2 and node.state == stubs.metadata.NODE_STATE_ACTIVE}
-
-
-def partitions(cluster, topic):
-    request = stubs.metadata.DescribeTopicsRequest(topics=[stubs.types.TopicReference(topic=topic)])
-    described = cluster.metadata().DescribeTopics(request, timeout=5).topics[0]
-    assert not described.HasField("error"), described.error
-    return described.partitions
 
 
 def create(cluster, name, *replicas):
@@ -52,34 +42,8 @@ def create(cluster, name, *replicas):
     return name
 
 
-def command(cluster, *words, status=0, seconds=60):
-    done = cluster.run(*words, seconds=seconds)
-    assert done.returncode == status, (words, done.stdout, done.stderr)
-    return done.stdout.decode() if status == 0 else done.stderr.decode()
-
-
-def produce(cluster, topic, lines):
-    done = cluster.run("produce", topic, stdin="\n".join(lines).encode() + b"\n")
-    assert done.returncode == 0, done.stderr
-
-
 def consume(cluster, topic):
     return command(cluster, "consume", topic, "--from", "beginning", "--until-end").splitlines()
-
-
-def is_settled(cluster, topic, replicas):
-    """True if every partition has the wanted replicas, all in sync, and no move is in progress."""
-    now = partitions(cluster, topic)
-    return all(
-        list(partition.replicas) == list(wanted)
-        and sorted(partition.in_sync_replicas) == sorted(wanted)
-        and not partition.target_replicas
-        for partition, wanted in zip(now, replicas, strict=True)
-    )
-
-
-def whole(cluster, topic, replicas):
-    until(f"{topic} on {replicas}", lambda: is_settled(cluster, topic, replicas), 60)
 
 
 class Writer(threading.Thread):
@@ -120,18 +84,18 @@ class Writer(threading.Thread):
 
 def test_a_killed_leader_is_noticed_at_once(brokers, name):
     create(brokers, name, [1, 2, 3])
-    whole(brokers, name, [[1, 2, 3]])
+    wait_until_settled(brokers, name, [[1, 2, 3]])
     os.kill(brokers.pid("broker-1"), signal.SIGKILL)
     begun = time.monotonic()
     until("another leader", lambda: partitions(brokers, name)[0].leader_id != 1)
     # Much sooner than its lease would have expired.
     assert time.monotonic() - begun < 2
-    whole(brokers, name, [[1, 2, 3]])
+    wait_until_settled(brokers, name, [[1, 2, 3]])
 
 
 def test_a_stopped_leader_hands_over_before_it_goes(brokers, name):
     create(brokers, name, [2, 1, 3])
-    whole(brokers, name, [[2, 1, 3]])
+    wait_until_settled(brokers, name, [[2, 1, 3]])
     # The writer knows only the address of a broker that stays, and uses no sequence numbers.
     ports = {node.id: node.port for node in nodes(brokers)}
     with Writer(brokers, name, ports[4] - brokers.port_base) as writer:
@@ -142,7 +106,7 @@ def test_a_stopped_leader_hands_over_before_it_goes(brokers, name):
     assert writer.slowest < 2
     lines = consume(brokers, name)
     assert lines == [str(number) for number in range(writer.written)]
-    whole(brokers, name, [[2, 1, 3]])
+    wait_until_settled(brokers, name, [[2, 1, 3]])
 
 
 def nodes(cluster):
@@ -153,21 +117,21 @@ def nodes(cluster):
 def test_partitions_are_moved_with_what_they_hold(brokers, name):
     create(brokers, name, [1, 2], [2, 1])
     lines = [f"record {number}" for number in range(500)]
-    produce(brokers, name, lines)
+    produce_lines(brokers, name, lines)
     shown = json.loads(
         command(brokers, "partitions", "reassign", f"{name}:0=3,4", f"{name}:1=4,2", "--output", "json")
     )
     assert [partition["topic"] for partition in shown] == [name, name]
-    whole(brokers, name, [[3, 4], [4, 2]])
+    wait_until_settled(brokers, name, [[3, 4], [4, 2]])
     assert sorted(consume(brokers, name)) == sorted(lines)
     assert partitions(brokers, name)[0].leader_id in (3, 4)
-    produce(brokers, name, ["one more"])
+    produce_lines(brokers, name, ["one more"])
     command(brokers, "partitions", "verify", name)
 
 
 def test_what_is_deleted_stays_deleted_with_the_next_leader_and_the_next_replica(brokers, name):
     create(brokers, name, [1, 2, 3])
-    whole(brokers, name, [[1, 2, 3]])
+    wait_until_settled(brokers, name, [[1, 2, 3]])
     # One batch, of which some records are deleted and some are kept.
     records = [stubs.types.Record(value=b"%d" % number) for number in range(10)]
     request = stubs.broker.ProduceRequest(topic=name, partition=0, records=records)
@@ -178,15 +142,15 @@ def test_what_is_deleted_stays_deleted_with_the_next_leader_and_the_next_replica
     os.kill(brokers.pid("broker-1"), signal.SIGKILL)
     until("another leader", lambda: partitions(brokers, name)[0].leader_id != 1)
     assert consume(brokers, name) == [str(number) for number in range(4, 10)]
-    whole(brokers, name, [[1, 2, 3]])
+    wait_until_settled(brokers, name, [[1, 2, 3]])
     command(brokers, "partitions", "reassign", f"{name}:0=4")
-    whole(brokers, name, [[4]])
+    wait_until_settled(brokers, name, [[4]])
     assert consume(brokers, name) == [str(number) for number in range(4, 10)]
 
 
 def test_the_replication_factor_of_a_topic_changes(brokers, name):
     create(brokers, name, [1], [2])
-    produce(brokers, name, [f"record {number}" for number in range(100)])
+    produce_lines(brokers, name, [f"record {number}" for number in range(100)])
     command(brokers, "topics", "alter", name, "--replication-factor", "3")
     until(
         "three replicas in sync",
@@ -199,9 +163,9 @@ def test_the_replication_factor_of_a_topic_changes(brokers, name):
 
 def test_preferred_leaders_lead_again_when_asked_to(brokers, name):
     create(brokers, name, [1, 2, 3])
-    whole(brokers, name, [[1, 2, 3]])
+    wait_until_settled(brokers, name, [[1, 2, 3]])
     command(brokers, "partitions", "reassign", f"{name}:0=2,1,3")
-    whole(brokers, name, [[2, 1, 3]])
+    wait_until_settled(brokers, name, [[2, 1, 3]])
     assert partitions(brokers, name)[0].leader_id == 1
     assert "leads" in command(brokers, "partitions", "elect", name)
     until("broker 2 leads", lambda: partitions(brokers, name)[0].leader_id == 2)
@@ -305,15 +269,15 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
     with Cluster(tmp_path / "data", "--brokers", "3", environment=settings) as cluster:
         until("all brokers at work", lambda: len(active(cluster)) == 3)
         create(cluster, name, [1, 2, 3])
-        whole(cluster, name, [[1, 2, 3]])
-        produce(cluster, name, ["everywhere"])
+        wait_until_settled(cluster, name, [[1, 2, 3]])
+        produce_lines(cluster, name, ["everywhere"])
         paused = {number: cluster.pid(f"broker-{number}") for number in (1, 2, 3)}
         try:
             suspend(paused[3])
             until("two replicas in sync", lambda: list(partitions(cluster, name)[0].in_sync_replicas) == [1, 2])
             # More than the buffers towards a suspended process can hold, so that it cannot receive everything when it
             # resumes.
-            produce(cluster, name, [f"{number} " + "x" * 500_000 for number in range(60)])
+            produce_lines(cluster, name, [f"{number} " + "x" * 500_000 for number in range(60)])
             loser = cluster.begin("produce", name)
             loser.stdin.write(b"lost\n")
             loser.stdin.flush()
@@ -339,12 +303,12 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
         finally:
             for process in paused.values():
                 os.kill(process, signal.SIGCONT)
-        whole(cluster, name, [[1, 2, 3]])
+        wait_until_settled(cluster, name, [[1, 2, 3]])
         began = time.monotonic()
         _, complaint = loser.communicate(b"without what was before\n", timeout=60)
         assert loser.returncode == 1 and b"has lost records that were acknowledged" in complaint, complaint
         assert time.monotonic() - began < 15
-        produce(cluster, name, ["afterwards"])
+        produce_lines(cluster, name, ["afterwards"])
         left = [line.split()[0] for line in consume(cluster, name)]
         kept = [str(number) for number in range(shown[0]["log_end_offset"] - 1)]
         assert left == ["everywhere", *kept, "afterwards"]
@@ -354,7 +318,7 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
 def test_a_drained_broker_is_empty_and_can_take_partitions_again(brokers, name):
     create(brokers, name, [4, 1, 2], [1, 2, 4])
     lines = [f"record {number}" for number in range(200)]
-    produce(brokers, name, lines)
+    produce_lines(brokers, name, lines)
     command(brokers, "brokers", "drain", "4", "--wait", seconds=120)
     assert all(4 not in partition.replicas for partition in partitions(brokers, name))
     assert sorted(consume(brokers, name)) == sorted(lines)

@@ -10,37 +10,11 @@ import pytest
 
 from Harness import kafka
 from Harness.cluster import Cluster, until
-from Harness.stubs import broker, types
+from Harness.records import Numbered
+from Harness.stubs import broker
 
 # Longer than a broker takes to restart.
 EXPIRY = {"NEWSWIRE_PRODUCERS_EXPIRE_AFTER": "10s", "NEWSWIRE_RETENTION_CHECK_INTERVAL": "1s"}
-
-
-class Numbered:
-    """An idempotent producer as in any language: an ID, and a sequence number for each partition."""
-
-    def __init__(self, cluster, topic):
-        self.cluster, self.topic = cluster, topic
-        given = cluster.broker().AllocateProducer(broker.AllocateProducerRequest(), timeout=20, wait_for_ready=True)
-        self.id, self.epoch, self.sequence = given.producer_id, given.producer_epoch, 0
-
-    def request(self, *values, sequence=None, epoch=None, **rest):
-        state = broker.ProducerState(
-            producer_id=self.id,
-            producer_epoch=self.epoch if epoch is None else epoch,
-            base_sequence=self.sequence if sequence is None else sequence,
-        )
-        records = [types.Record(value=value) for value in values]
-        return broker.ProduceRequest(topic=self.topic, partition=0, producer=state, records=records, **rest)
-
-    def next(self, *values, **rest):
-        """A request with the next records."""
-        request = self.request(*values, **rest)
-        self.sequence += len(values)
-        return request
-
-    def send(self, request):
-        return self.cluster.broker().Produce(request, timeout=20, wait_for_ready=True).partitions[0]
 
 
 @pytest.fixture

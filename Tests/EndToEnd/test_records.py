@@ -10,24 +10,13 @@ import pytest
 from google.protobuf.duration_pb2 import Duration
 
 from Harness import kafka
+from Harness.records import read_answers, record
 from Harness.stubs import broker, types
-
-
-def record(value, key=None, **rest):
-    return types.Record(value=value, key=key, **rest)
 
 
 def produce(cluster, topic, *records, partition=0, **rest):
     request = broker.ProduceRequest(topic=topic, partition=partition, records=records, **rest)
     return cluster.broker().Produce(request, timeout=20).partitions[0]
-
-
-def read(cluster, topic, form=types.RECORDS_FORM_STRUCTURED, max_bytes=0, **start):
-    start = start or {"beginning": True}
-    request = broker.ConsumeRequest(
-        partitions=[broker.ConsumePartition(topic=topic, **start)], until_end=True, form=form, max_bytes=max_bytes
-    )
-    return list(cluster.broker().Consume(request, timeout=20))
 
 
 def values(answers):
@@ -44,7 +33,7 @@ def test_structured_records_come_back_as_they_were(cluster, topic):
     ]
     place = produce(cluster, topic, *written)
     assert (place.base_offset, place.record_count, place.replicas, place.replicas_synced) == (0, 5, 1, 1)
-    got = [r for answer in read(cluster, topic) for r in answer.records]
+    got = [r for answer in read_answers(cluster, topic) for r in answer.records]
     assert [r.offset for r in got] == [0, 1, 2, 3, 4]
     assert got[0].timestamp_ms == 1_700_000_000_123
     assert all(r.timestamp_ms > 1_700_000_000_000 for r in got[1:])
@@ -62,8 +51,8 @@ def test_batches_and_records_mix_and_are_read_in_either_form(cluster, topic):
     assert (place.base_offset, place.record_count) == (1, 20)
     produce(cluster, topic, record(b"last"))
     wanted = [b"first", *[b"b%d" % n for n in range(10)] * 2, b"last"]
-    assert values(read(cluster, topic)) == wanted
-    answers = read(cluster, topic, form=types.RECORDS_FORM_BATCHES)
+    assert values(read_answers(cluster, topic)) == wanted
+    answers = read_answers(cluster, topic, form=types.RECORDS_FORM_BATCHES)
     taken_apart = [r for a in answers for r in kafka.decode(a.batches)]
     assert [r.value for r in taken_apart] == wanted
     assert [r.offset for r in taken_apart] == list(range(22))
@@ -74,8 +63,8 @@ def test_a_compressed_batch_is_stored_as_it_is_and_read_as_records(cluster, topi
     batch = kafka.encode([kafka.Record(b"z" * 1000) for _ in range(100)], codec=1, compress=gzip.compress)
     assert len(batch) < 2000
     assert produce(cluster, topic, batches=batch).record_count == 100
-    assert values(read(cluster, topic)) == [b"z" * 1000] * 100
-    answer = read(cluster, topic, form=types.RECORDS_FORM_BATCHES)[0]
+    assert values(read_answers(cluster, topic)) == [b"z" * 1000] * 100
+    answer = read_answers(cluster, topic, form=types.RECORDS_FORM_BATCHES)[0]
     assert answer.batches[61:] == batch[61:]
 
 
@@ -86,8 +75,8 @@ def test_batches_are_packed_as_the_topic_wants_it(cluster, name, wanted):
     plain, packed = kafka.encode(records), kafka.encode(records, codec=1, compress=gzip.compress)
     for batches in (plain, packed, packed + plain):
         produce(cluster, name, batches=batches)
-    assert values(read(cluster, name)) == [r.value for r in records] * 4
-    answers = read(cluster, name, form=types.RECORDS_FORM_BATCHES)
+    assert values(read_answers(cluster, name)) == [r.value for r in records] * 4
+    answers = read_answers(cluster, name, form=types.RECORDS_FORM_BATCHES)
     stored = b"".join(a.batches for a in answers)
     codecs, at = [], 0
     while at < len(stored):
@@ -101,16 +90,16 @@ def test_batches_are_packed_as_the_topic_wants_it(cluster, name, wanted):
 
 def test_reading_begins_in_the_middle_of_a_batch(cluster, topic):
     produce(cluster, topic, batches=kafka.encode([kafka.Record(b"%d" % n) for n in range(10)]))
-    assert values(read(cluster, topic, offset=7)) == [b"7", b"8", b"9"]
-    assert values(read(cluster, topic, offset=10)) == []
+    assert values(read_answers(cluster, topic, offset=7)) == [b"7", b"8", b"9"]
+    assert values(read_answers(cluster, topic, offset=10)) == []
 
 
 def test_reading_begins_at_a_time(cluster, topic):
     times = [1_700_000_000_000 + 1000 * n for n in range(5)]
     for at in times:
         produce(cluster, topic, record(b"%d" % at, timestamp_ms=at))
-    assert len(values(read(cluster, topic, timestamp_ms=times[2] - 1))) == 3
-    assert values(read(cluster, topic, timestamp_ms=times[-1] + 1)) == []
+    assert len(values(read_answers(cluster, topic, timestamp_ms=times[2] - 1))) == 3
+    assert values(read_answers(cluster, topic, timestamp_ms=times[-1] + 1)) == []
     looked_up = cluster.broker().ListOffsets(
         broker.ListOffsetsRequest(
             partitions=[
@@ -152,7 +141,7 @@ def test_records_for_several_partitions_say_which_went_where(cluster, name):
     for place in answer.partitions:
         for step, index in enumerate(place.record_indexes):
             written[place.partition, place.base_offset + step] = keys[index]
-    got = {(a.partition, r.offset): r.value for a in read(cluster, name) for r in a.records}
+    got = {(a.partition, r.offset): r.value for a in read_answers(cluster, name) for r in a.records}
     assert got == written and len(got) == 40
 
 
@@ -184,7 +173,7 @@ def test_a_reader_that_does_not_read_holds_nobody_up(cluster, topic):
     slow = cluster.broker().Consume(request, timeout=60)
     for _ in range(60):
         produce(cluster, topic, big, big)
-    assert len(values(read(cluster, topic))) == 120
+    assert len(values(read_answers(cluster, topic))) == 120
     assert sum(len(answer.records) for answer, _ in zip(slow, range(5), strict=False)) >= 5
     slow.cancel()
 
@@ -294,7 +283,7 @@ def test_every_kind_of_acknowledgement_leaves_the_record_in_the_log(cluster, top
     assert (place.replicas, place.leader_epoch >= 0) == (0 if acks == broker.ACKS_NONE else 1, True)
     assert place.replicas_synced == 1 or acks != broker.ACKS_ALL
     produce(cluster, topic, record(b"w"), acks=broker.ACKS_ALL)
-    assert values(read(cluster, topic)) == [b"v", b"w"]
+    assert values(read_answers(cluster, topic)) == [b"v", b"w"]
 
 
 def test_one_client_mixes_forms_and_acknowledgements_on_one_stream(cluster, topic):
@@ -312,7 +301,7 @@ def test_one_client_mixes_forms_and_acknowledgements_on_one_stream(cluster, topi
         if acks != broker.ACKS_NONE:
             assert answer.partitions[0].base_offset == n
     produce(cluster, topic, record(b"last"))
-    assert values(read(cluster, topic)) == [b"%d" % n for n in range(len(kinds))] + [b"last"]
+    assert values(read_answers(cluster, topic)) == [b"%d" % n for n in range(len(kinds))] + [b"last"]
 
 
 def test_records_before_an_offset_can_be_deleted(cluster, topic, refused):
@@ -321,8 +310,8 @@ def test_records_before_an_offset_can_be_deleted(cluster, topic, refused):
         partitions=[broker.DeleteRecordsPartition(topic=topic, partition=0, before_offset=4)]
     )
     assert cluster.broker().DeleteRecords(request, timeout=10).partitions[0].log_start_offset == 4
-    assert values(read(cluster, topic)) == [b"%d" % n for n in range(4, 10)]
-    code, reason, told = refused(lambda: read(cluster, topic, offset=3, partition=0))
+    assert values(read_answers(cluster, topic)) == [b"%d" % n for n in range(4, 10)]
+    code, reason, told = refused(lambda: read_answers(cluster, topic, offset=3, partition=0))
     assert (code, reason) == (grpc.StatusCode.OUT_OF_RANGE, "OFFSET_OUT_OF_RANGE")
     assert (told["log_start_offset"], told["log_end_offset"]) == ("4", "10")
 
@@ -386,7 +375,7 @@ def test_several_partitions_are_read_in_one_stream_up_to_the_end(cluster, name):
     cluster.create_topic(name, partitions=5)
     for partition in range(4):
         produce(cluster, name, *[record(b"%d" % n) for n in range(partition)] or [record(b"")], partition=partition)
-    answers = read(cluster, name)
+    answers = read_answers(cluster, name)
     ends = {a.partition: a.next_offset for a in answers if a.end}
     assert ends == {0: 1, 1: 1, 2: 2, 3: 3, 4: 0}
     assert all(a.topic == name and len(a.topic_id) == 16 for a in answers)
@@ -417,7 +406,7 @@ def test_requests_and_answers_may_be_compressed(cluster, topic):
     calls = cluster.broker()
     request = broker.ProduceRequest(topic=topic, partition=0, records=[record(b"z" * 100_000)])
     calls.Produce(request, timeout=10, compression=grpc.Compression.Gzip)
-    assert values(read(cluster, topic)) == [b"z" * 100_000]
+    assert values(read_answers(cluster, topic)) == [b"z" * 100_000]
 
 
 def test_a_call_that_is_cancelled_leaves_the_connection_to_others(cluster, topic):

@@ -14,8 +14,8 @@ import pytest
 
 from Harness import kafka, stubs
 from Harness.cluster import Cluster, suspend, until
+from Harness.records import Numbered
 from Harness.stubs import broker, types
-from test_producers import Numbered
 
 TOPIC = "rotting"
 BROKERS = (1, 2, 3)

@@ -10,10 +10,10 @@ import grpc
 import pytest
 
 from Harness import stubs
+from Harness.admin import active, partition
 from Harness.cluster import Cluster, suspend, until
+from Harness.records import read_answers, record
 from Harness.stubs import broker, types
-from test_failover import active, partition
-from test_records import read, record
 
 
 @pytest.fixture
@@ -45,11 +45,11 @@ def at_once(cluster, requests):
 
 
 def by_place(cluster, topic):
-    return {(answer.partition, r.offset): r for answer in read(cluster, topic) for r in answer.records}
+    return {(answer.partition, r.offset): r for answer in read_answers(cluster, topic) for r in answer.records}
 
 
 def batch_sizes(cluster, topic):
-    data = b"".join(answer.batches for answer in read(cluster, topic, types.RECORDS_FORM_BATCHES))
+    data = b"".join(answer.batches for answer in read_answers(cluster, topic, types.RECORDS_FORM_BATCHES))
     sizes = []
     while sum(sizes) < len(data):
         sizes.append(12 + int.from_bytes(data[sum(sizes) + 8 : sum(sizes) + 12], "big"))

@@ -4,11 +4,11 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from test_memory import is_written
-from test_moving import active, partitions
 
 from Harness import kafka
+from Harness.admin import active, partitions
 from Harness.cluster import Cluster, until
+from Harness.records import is_written
 from Harness.stubs import broker
 from Torture.ailing import AilingDisk
 

@@ -5,9 +5,9 @@ import time
 import pytest
 
 from Harness import kafka
+from Harness.bombs import bomb
 from Harness.cluster import resident_bytes
 from Harness.stubs import broker, types
-from test_bombs import bomb
 
 MIB = 1 << 20
 

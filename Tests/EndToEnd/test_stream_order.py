@@ -6,11 +6,10 @@ from concurrent import futures
 
 import pytest
 
+from Harness.admin import active, command
 from Harness.cluster import Cluster, until
+from Harness.records import Numbered
 from Harness.stubs import broker, types
-from test_failover import active
-from test_moving import command
-from test_producers import Numbered
 
 # Neighbouring partitions are on different loops, so one of them is not on the connection's.
 PARTITIONS = (0, 1)

@@ -8,11 +8,11 @@ from concurrent import futures
 import pytest
 
 from Harness import kafka
+from Harness.admin import active, command, every_log, wait_until_settled
+from Harness.bombs import zstd
 from Harness.cluster import Cluster, until
+from Harness.records import COMPACT, produce_lines, read_records
 from Harness.stubs import broker, types
-from test_bombs import zstd
-from test_compaction import COMPACT, every_log, read
-from test_moving import active, command, produce, whole
 
 SETTINGS = {
     "NEWSWIRE_RETENTION_CHECK_INTERVAL": "1s",
@@ -34,7 +34,7 @@ def write(cluster, topic, **fields):
 
 def test_what_was_never_synced_is_synced_when_the_topic_begins_to_ask_for_it(cluster, name):
     cluster.create_topic(name, flush="os")
-    produce(cluster, name, ["one", "two"])
+    produce_lines(cluster, name, ["one", "two"])
     command(cluster, "topics", "alter", name, "-c", "flush=disk")
     until("all is synced", lambda: [log.synced_offset for log in every_log(cluster, name)] == [2] * 3, 10)
 
@@ -42,7 +42,7 @@ def test_what_was_never_synced_is_synced_when_the_topic_begins_to_ask_for_it(clu
 @pytest.mark.parametrize("flush", ["disk", "os"])
 def test_expired_records_leave_the_disks_of_followers_too(cluster, name, flush):
     cluster.create_topic(name, flush=flush, **{"retention.ms": "1000"})
-    produce(cluster, name, ["one", "two"])
+    produce_lines(cluster, name, ["one", "two"])
     until("all is gone", lambda: [log.size_bytes for log in every_log(cluster, name)] == [0] * 3, 10)
     assert write(cluster, name, records=[types.Record(value=b"three")]).base_offset == 2
 
@@ -67,7 +67,7 @@ def test_a_tombstone_does_not_make_the_largest_batch_unreadable(cluster, name):
     cluster.create_topic(name, **COMPACT, **{"max.compaction.lag.ms": "1000"})
     write(cluster, name, batches=batch(100 + (64 << 20) - sizes[0], compress=compress))
     until("it is compacted", lambda: all(log.compaction.cleaned_end_offset for log in every_log(cluster, name)))
-    assert len(read(cluster, name)) == 65
+    assert len(read_records(cluster, name)) == 65
 
 
 def test_a_log_that_is_no_longer_compacted_still_says_where_replicas_may_differ(cluster, name):
@@ -94,7 +94,7 @@ def test_a_leader_that_gives_way_first_finishes_its_writes(cluster, name, moves)
             for move, replicas in enumerate(moves * 4):
                 until("records flow", lambda: written.count(move) > 50)
                 command(cluster, "partitions", "reassign", f"{name}:0={','.join(map(str, replicas))}")
-                whole(cluster, name, [replicas])
+                wait_until_settled(cluster, name, [replicas])
                 command(cluster, "partitions", "elect", name)
         finally:
             done.set()
@@ -102,4 +102,4 @@ def test_a_leader_that_gives_way_first_finishes_its_writes(cluster, name, moves)
     print(f"failed writes by move: {collections.Counter(failed)}")
     # A machine that stalls can outlast the replicas' patience. Without it, nearly every move fails some writes.
     assert len(set(failed)) <= 4
-    assert len(written) <= len(read(cluster, name)) <= len(written) + len(failed)
+    assert len(written) <= len(read_records(cluster, name)) <= len(written) + len(failed)

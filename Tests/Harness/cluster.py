@@ -24,6 +24,12 @@ def resident_bytes(pid):
     return int(re.search(r"RssAnon:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text())[1]) << 10
 
 
+def peak_bytes(pid):
+    """The most memory that a process has had."""
+    status = Path(f"/proc/{pid}/status").read_text()
+    return int(status.split("VmHWM:")[1].split()[0]) << 10
+
+
 def programs():
     """The folder of the programs under test."""
     return Path(os.environ.get("NEWSWIRE_BIN", ROOT / ".build/release")).resolve()
