@@ -21,7 +21,7 @@ BROKERS = (1, 2, 3)
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("failover"), "--brokers", "3") as running:
-        until("three brokers", lambda: len(active(running)) == 3)
+        until("three brokers", lambda: len(active(running, timeout=10)) == 3)
         yield running
 
 

@@ -21,7 +21,7 @@ PARTITIONS = range(6)
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("forwarding"), "--brokers", "3", environment={"NEWSWIRE_LOOPS": "2"}) as running:
-        until("three brokers", lambda: len(active(running)) == 3)
+        until("three brokers", lambda: len(active(running, timeout=10)) == 3)
         yield running
 
 

@@ -19,7 +19,7 @@ from Harness.stubs import broker, types
 @pytest.fixture
 def three_brokers(tmp_path):
     with Cluster(tmp_path, "--brokers", "3") as running:
-        until("three brokers", lambda: len(active(running)) == 3)
+        until("three brokers", lambda: len(active(running, timeout=10)) == 3)
         yield running
 
 

@@ -18,7 +18,7 @@ PARTITIONS = (0, 1)
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("order"), "--brokers", "2", environment={"NEWSWIRE_LOOPS": "2"}) as running:
-        until("two brokers", lambda: len(active(running)) == 2)
+        until("two brokers", lambda: len(active(running, timeout=10)) == 2)
         yield running
 
 

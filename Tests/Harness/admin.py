@@ -27,21 +27,21 @@ def command(cluster, *words, status=0, seconds=60):
     return done.stdout.decode() if status == 0 else done.stderr.decode()
 
 
-def active(cluster):
-    nodes = cluster.metadata().DescribeCluster(metadata.DescribeClusterRequest(), timeout=10).nodes
+def active(cluster, timeout=5):
+    nodes = cluster.metadata().DescribeCluster(metadata.DescribeClusterRequest(), timeout=timeout).nodes
     return {n.id for n in nodes if n.role == metadata.NODE_ROLE_BROKER and n.state == metadata.NODE_STATE_ACTIVE}
 
 
-def partitions(cluster, topic):
+def partitions(cluster, topic, timeout=5):
     request = metadata.DescribeTopicsRequest(topics=[types.TopicReference(topic=topic)])
-    described = cluster.metadata().DescribeTopics(request, timeout=20).topics[0]
+    described = cluster.metadata().DescribeTopics(request, timeout=timeout).topics[0]
     assert not described.HasField("error"), described.error
     return described.partitions
 
 
 def partition(cluster, topic):
     """The first partition."""
-    return partitions(cluster, topic)[0]
+    return partitions(cluster, topic, timeout=20)[0]
 
 
 def is_settled(cluster, topic, replicas):

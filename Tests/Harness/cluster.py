@@ -19,15 +19,18 @@ from Harness import stubs
 ROOT = Path(__file__).resolve().parents[2]
 
 
+def status_bytes(pid, field):
+    return int(re.search(rf"{field}:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text())[1]) << 10
+
+
 def resident_bytes(pid):
     """The memory of a process, apart from the page cache."""
-    return int(re.search(r"RssAnon:\s+(\d+) kB", Path(f"/proc/{pid}/status").read_text())[1]) << 10
+    return status_bytes(pid, "RssAnon")
 
 
 def peak_bytes(pid):
     """The most memory that a process has had."""
-    status = Path(f"/proc/{pid}/status").read_text()
-    return int(status.split("VmHWM:")[1].split()[0]) << 10
+    return status_bytes(pid, "VmHWM")
 
 
 def programs():
