@@ -2,6 +2,8 @@
 
 import os
 import signal
+import time
+from pathlib import Path
 
 import pytest
 
@@ -73,3 +75,16 @@ def test_a_broker_that_hangs_is_named_and_waited_for_only_once(tmp_path):
             os.kill(three.pid("broker-3"), signal.SIGCONT)
     assert described.stdout.count(b"broker 3: does not answer") == 20
     assert verified.returncode == 1 and verified.stdout.count(b"not compared: unreachable") == 20
+
+
+def test_a_waiting_consumer_does_not_connect_to_further_nodes(cluster, newswire, begin, topic):
+    def sockets():
+        return sum(os.readlink(entry).startswith("socket:") for entry in Path(f"/proc/{reader.pid}/fd").iterdir())
+
+    newswire("produce", topic, stdin="first\n")
+    reader = begin("consume", topic, "--from", "beginning", "-b", f"localhost:{cluster.port('broker')}")
+    assert reader.stdout.readline() == b"first\n"
+    before = sockets()
+    # Longer than a client waits before it compares the metadata of two nodes.
+    time.sleep(4)
+    assert sockets() == before

@@ -178,6 +178,22 @@ def test_whoever_watches_hears_that_a_node_stops(cluster):
     until("the broker to serve again", lambda: again(health.Check, request).status == 1)
 
 
+@pytest.mark.parametrize("role", ["broker", "group-coordinator"])
+def test_whoever_watches_hears_that_a_node_is_out_of_touch_and_back(cluster, role):
+    request = metadata.WatchTopicsRequest()
+    topics = cluster.metadata(role).WatchTopics(request, timeout=30, wait_for_ready=True)
+    next(answer for answer in topics if answer.complete and not answer.out_of_touch)
+    coordinator_pid = cluster.pid("coordinator-1")
+    suspend(coordinator_pid)
+    try:
+        assert next(answer for answer in topics if answer.out_of_touch).complete
+        assert next(cluster.metadata(role).WatchTopics(request, timeout=5)).out_of_touch
+    finally:
+        os.kill(coordinator_pid, signal.SIGCONT)
+    assert next(answer for answer in topics if not answer.out_of_touch).complete
+    topics.cancel()
+
+
 def test_an_older_back_up_of_the_metadata_deletes_nothing(tmp_path):
     """Replicas that a restored coordinator does not know are set aside, and return with the newer metadata."""
     folder, back_up, newest = (tmp_path / "cluster/coordinator-1" / name for name in ("data", "back-up", "newest"))

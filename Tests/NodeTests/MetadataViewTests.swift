@@ -17,6 +17,18 @@ struct MetadataViewTests {
     #expect(try await newer.endOffset == MetadataOffset(2))
   }
 
+  @Test("losing touch with the coordinator ends only the waits that ask for it")
+  func losingTouch() async throws {
+    let view = MetadataView()
+    view.publish(image(end: 1))
+    async let newer = view.image(after: MetadataOffset(1))
+    async let same = view.image(after: MetadataOffset(1), wasOutOfTouch: false)
+    view.note(isOutOfTouch: true)
+    #expect(try await same.endOffset == MetadataOffset(1))
+    view.publish(image(end: 2))
+    #expect(try await newer.endOffset == MetadataOffset(2))
+  }
+
   @Test("a cancelled wait ends at once")
   func cancelled() async {
     let view = MetadataView()

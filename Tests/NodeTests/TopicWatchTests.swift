@@ -26,7 +26,7 @@ struct TopicWatchTests {
   @Test("large topics are divided among messages, and the last one completes the picture")
   mutating func large() throws {
     for number: UInt64 in 0..<3 { try create(number, partitions: 8000, on: 1) }
-    let answers = watch.news(in: image, isFirst: true)
+    let answers = watch.news(in: image, isOutOfTouch: false, isFirst: true)
     #expect(answers.map(\.topics.count) == [2, 1])
     #expect(answers.map(\.complete) == [false, true])
   }
@@ -40,10 +40,10 @@ struct TopicWatchTests {
     apply(.brokerRegistered(registration))
     try create(1, partitions: 1, on: 1)
     try create(2, partitions: 1, on: 2)
-    _ = watch.news(in: image, isFirst: true)
+    _ = watch.news(in: image, isOutOfTouch: false, isFirst: true)
     for (availability, offline) in [(BrokerAvailability.active, []), (.fenced, [Int32(1)])] {
       apply(.brokerAvailabilityChanged(BrokerID(1), availability))
-      let topics = watch.news(in: image, isFirst: false).flatMap(\.topics)
+      let topics = watch.news(in: image, isOutOfTouch: false, isFirst: false).flatMap(\.topics)
       #expect(topics.map(\.topic) == ["topic-1"])
       #expect(topics.first?.partitions.first?.offlineReplicas == offline)
     }

@@ -6,8 +6,8 @@ internal import Transport
 /// Watches the metadata of all topics in use through a stream from one of the nodes. Reopens the stream when it breaks
 /// or when topics are added.
 ///
-/// A node that is cut off from the cluster cannot tell that from a coordinator that is down, and just reports no changes.
-/// So the other nodes are asked in turn whether they know more.
+/// A node that is cut off from the cluster cannot tell that from a coordinator that is down, and only says that it is out
+/// of touch. For as long as it does, the other nodes are asked in turn whether they know more.
 ///
 /// Belongs to the client's loop.
 final class MetadataWatch {
@@ -19,7 +19,7 @@ final class MetadataWatch {
   private var generation = 0
   private var call: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse>?
   private var timer: LoopTimer?
-  private var comparisons: LoopTimer?
+  private var nextComparison: LoopTimer?
   /// The node of the stream, and the one that it was last compared with.
   private var watched: NodeAddress
   private var compared: NodeAddress
@@ -41,13 +41,12 @@ final class MetadataWatch {
   func include(_ topic: String) {
     guard topics.insert(topic).inserted else { return }
     if timer == nil { open(after: gathering) }
-    comparisons = comparisons ?? link.loop.schedule(every: Self.comparisonPause) { [weak self] in self?.compare() }
   }
 
   func close() {
     generation += 1
     timer?.cancel()
-    comparisons?.cancel()
+    nextComparison?.cancel()
     call?.cancel()
     call = nil
   }
@@ -74,6 +73,13 @@ final class MetadataWatch {
     fresh.finishSending()
   }
 
+  private func compare(after delay: Duration) {
+    nextComparison = link.loop.schedule(after: delay) { [weak self] in
+      self?.compare(after: Self.comparisonPause)
+      self?.compare()
+    }
+  }
+
   private func compare() {
     compared = link.node(after: compared)
     if compared == watched { compared = link.node(after: compared) }
@@ -94,6 +100,12 @@ final class MetadataWatch {
 
   private func received(_ answer: NewswireV1.WatchTopicsResponse) {
     failures = 0
+    if !answer.outOfTouch {
+      nextComparison.take()?.cancel()
+    } else if nextComparison == nil {
+      // All clients hear of it at the same time, and each will need a new connection.
+      compare(after: Self.comparisonPause * Double.random(in: 0...1, using: &random))
+    }
     let update = MetadataCache.Update(answer)
     _ = described.apply(.init(nodes: update.nodes, progress: update.progress))
     link.apply(update)

@@ -301,6 +301,10 @@ extension NewswireV1 {
     public var clusterID: String = ""
     /// As in DescribeClusterResponse.
     public var recoveryEpoch: Int32 = 0
+    /// True while this node gets no answer from a coordinator, and so hears of no changes. A response is sent whenever
+    /// this changes. Either the coordinator is down, or the node is cut off from the cluster: then DescribeCluster of
+    /// another node shows a greater `metadata_offset`, and that one should be watched instead.
+    public var outOfTouch: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -313,7 +317,8 @@ extension NewswireV1 {
       complete: Bool = false,
       metadataOffset: Int64 = 0,
       clusterID: String = "",
-      recoveryEpoch: Int32 = 0
+      recoveryEpoch: Int32 = 0,
+      outOfTouch: Bool = false
     ) {
       self.topics = topics
       self.deletedTopics = deletedTopics
@@ -322,6 +327,7 @@ extension NewswireV1 {
       self.metadataOffset = metadataOffset
       self.clusterID = clusterID
       self.recoveryEpoch = recoveryEpoch
+      self.outOfTouch = outOfTouch
     }
   }
 
@@ -634,6 +640,7 @@ extension NewswireV1.WatchTopicsResponse: WireMessage {
     self.metadataOffset = wire.pointee.metadata_offset
     CValue.assign(&self.clusterID, wire.pointee.cluster_id)
     self.recoveryEpoch = wire.pointee.recovery_epoch
+    self.outOfTouch = wire.pointee.out_of_touch != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__WatchTopicsResponse>, in arena: Arena) {
@@ -645,5 +652,6 @@ extension NewswireV1.WatchTopicsResponse: WireMessage {
     wire.pointee.metadata_offset = self.metadataOffset
     wire.pointee.cluster_id = arena.string(self.clusterID)
     wire.pointee.recovery_epoch = self.recoveryEpoch
+    wire.pointee.out_of_touch = self.outOfTouch ? 1 : 0
   }
 }

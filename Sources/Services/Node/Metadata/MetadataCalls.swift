@@ -91,9 +91,10 @@ public struct MetadataCalls: Sendable {
     var watch = TopicWatch(request: request, listener: listener)
     var isFirst = true
     while true {
-      for response in watch.news(in: image, isFirst: isFirst) { try await write(response) }
+      let isOutOfTouch = view.isOutOfTouch
+      for response in watch.news(in: image, isOutOfTouch: isOutOfTouch, isFirst: isFirst) { try await write(response) }
       isFirst = false
-      image = try await view.image(after: image.endOffset)
+      image = try await view.image(after: image.endOffset, wasOutOfTouch: isOutOfTouch)
     }
   }
 }

@@ -14,8 +14,6 @@ public struct MetadataReplica: Sendable {
   private let coordinators: Channel
   private let logger: Logger
   private static let retryAfter = Duration.milliseconds(200)
-  /// The coordinator sends something at least this often, even if nothing changes.
-  private static let silenceMax = Duration.seconds(15)
 
   /// Creates a replica that updates `view` from the coordinators behind a channel.
   public init(view: MetadataView, coordinators: Channel, logger: Logger) {

@@ -8,13 +8,25 @@ internal import Synchronization
 /// Updated from one place only: `MetadataHost` on a coordinator, `MetadataReplica` on other nodes. Can be read and
 /// observed from anywhere.
 public final class MetadataView: Sendable {
+  private struct Waiter {
+    let isSatisfied: @Sendable (State) -> Bool
+    let continuation: CheckedContinuation<MetadataImage, any Error>
+  }
+
   private struct State {
     var image = MetadataImage()
+    var isOutOfTouch = false
     var observers: [(loop: EventLoop, body: @Sendable (MetadataImage) -> Void)] = []
-    var waiting: [UInt64: (after: MetadataOffset, continuation: CheckedContinuation<MetadataImage, any Error>)] = [:]
+    var waiting: [UInt64: Waiter] = [:]
     var nextWaiter: UInt64 = 0
     /// Why nobody can wait any more.
     var end: Refusal?
+
+    mutating func takeSatisfied() -> [CheckedContinuation<MetadataImage, any Error>] {
+      let satisfied = waiting.filter { $0.value.isSatisfied(self) }
+      for id in satisfied.keys { waiting[id] = nil }
+      return satisfied.values.map(\.continuation)
+    }
   }
 
   private let state = Mutex(State())
@@ -29,11 +41,22 @@ public final class MetadataView: Sendable {
   public func publish(_ image: MetadataImage) {
     let (observers, ready) = state.withLock { state in
       state.image = image
-      let ready = state.waiting.filter { $0.value.after < image.endOffset }
-      for id in ready.keys { state.waiting[id] = nil }
-      return (state.observers, ready.values.map(\.continuation))
+      return (state.observers, state.takeSatisfied())
     }
     for (loop, body) in observers { loop.execute { body(image) } }
+    for continuation in ready { continuation.resume(returning: image) }
+  }
+
+  /// True while no coordinator answers this node, so that the metadata may fall behind without notice.
+  public var isOutOfTouch: Bool { state.withLock { $0.isOutOfTouch } }
+
+  /// Notes whether a coordinator has failed to answer.
+  public func note(isOutOfTouch: Bool) {
+    let (image, ready) = state.withLock { state in
+      let hasChanged = state.isOutOfTouch != isOutOfTouch
+      state.isOutOfTouch = isOutOfTouch
+      return (state.image, hasChanged ? state.takeSatisfied() : [])
+    }
     for continuation in ready { continuation.resume(returning: image) }
   }
 
@@ -62,6 +85,15 @@ public final class MetadataView: Sendable {
 
   /// Waits for an image that goes beyond `offset`. Throws if the task is cancelled or the node is stopping.
   public func image(after offset: MetadataOffset) async throws -> MetadataImage {
+    try await image { $0.image.endOffset > offset }
+  }
+
+  /// Waits like `image(after:)`, but also ends once `isOutOfTouch` differs from `wasOutOfTouch`.
+  public func image(after offset: MetadataOffset, wasOutOfTouch: Bool) async throws -> MetadataImage {
+    try await image { $0.image.endOffset > offset || $0.isOutOfTouch != wasOutOfTouch }
+  }
+
+  private func image(once isSatisfied: @escaping @Sendable (State) -> Bool) async throws -> MetadataImage {
     let id = state.withLock { state in
       state.nextWaiter += 1
       return state.nextWaiter
@@ -69,9 +101,9 @@ public final class MetadataView: Sendable {
     return try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         let answer: Result<MetadataImage, any Error>? = state.withLock { state in
-          if state.image.endOffset > offset { return .success(state.image) }
+          if isSatisfied(state) { return .success(state.image) }
           if let end = state.end { return .failure(end) }
-          state.waiting[id] = (offset, continuation)
+          state.waiting[id] = Waiter(isSatisfied: isSatisfied, continuation: continuation)
           return nil
         }
         if let answer {

@@ -16,6 +16,7 @@ struct TopicWatch {
   private var before = MetadataImage()
   private var missing: Set<NewswireV1.TopicReference> = []
   private var nodes: [NewswireV1.Node] = []
+  private var wasOutOfTouch = false
 
   init(request: NewswireV1.WatchTopicsRequest, listener: String) {
     self.request = request
@@ -23,7 +24,7 @@ struct TopicWatch {
   }
 
   /// The messages that update the watcher to `image`. The last one of the first update completes the initial picture.
-  mutating func news(in image: MetadataImage, isFirst: Bool) -> [NewswireV1.WatchTopicsResponse] {
+  mutating func news(in image: MetadataImage, isOutOfTouch: Bool, isFirst: Bool) -> [NewswireV1.WatchTopicsResponse] {
     let (wanted, unknown) = wantedTopics(in: image)
     let haveBrokersChanged = image.brokers != before.brokers
     let changed = wanted.filter { told[$0.id] != $0 || haveBrokersChanged && hasOtherOfflineReplicas($0, in: image) }
@@ -39,7 +40,9 @@ struct TopicWatch {
     let nodesNow = image.nodeDescriptions(listener: listener)
     let nodesChanged = nodesNow != nodes
     nodes = nodesNow
-    guard isFirst || nodesChanged || !descriptions.isEmpty || !gone.isEmpty else { return [] }
+    let touchChanged = isOutOfTouch != wasOutOfTouch
+    wasOutOfTouch = isOutOfTouch
+    guard isFirst || nodesChanged || touchChanged || !descriptions.isEmpty || !gone.isEmpty else { return [] }
 
     var answers = Self.answers(with: descriptions)
     answers[0].nodes = isFirst || nodesChanged ? nodesNow : []
@@ -50,6 +53,7 @@ struct TopicWatch {
       answers[index].complete = !isFirst || index == last
       answers[index].metadataOffset = image.endOffset.rawValue
       answers[index].recoveryEpoch = image.recoveryEpoch.rawValue
+      answers[index].outOfTouch = isOutOfTouch
     }
     return answers
   }

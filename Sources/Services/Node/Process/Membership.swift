@@ -108,6 +108,7 @@ public final class Membership: Sendable {
         return
       } catch {
         logger.once(key: "membership \(error)", .warning, "not registered", ["cause": "\(error)"])
+        view.note(isOutOfTouch: true)
       }
       activityChanged(false)
       try? await Task.sleep(for: Self.retryAfter)
@@ -144,6 +145,7 @@ public final class Membership: Sendable {
       let wantsShutdown = state.withLock { $0.wantsShutdown }
       do {
         let reply = try await calls.heartbeat(grant, metadataEnd: view.image.endOffset, wantsShutdown: wantsShutdown)
+        view.note(isOutOfTouch: false)
         if reply.isActive != wasActive {
           wasActive = reply.isActive
           activityChanged(reply.isActive)
@@ -154,6 +156,7 @@ public final class Membership: Sendable {
         return
       } catch {
         logger.once(key: "heartbeat \(error)", .warning, "heartbeat failed", ["cause": "\(error)"])
+        view.note(isOutOfTouch: true)
         try await Task.sleep(for: Self.retryAfter)
         continue
       }

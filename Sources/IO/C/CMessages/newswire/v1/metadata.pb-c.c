@@ -1143,7 +1143,7 @@ const ProtobufCMessageDescriptor newswire__v1__watch_topics_request__descriptor 
   (ProtobufCMessageInit) newswire__v1__watch_topics_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__watch_topics_response__field_descriptors[7] =
+static const ProtobufCFieldDescriptor newswire__v1__watch_topics_response__field_descriptors[8] =
 {
   {
     "topics",
@@ -1229,6 +1229,18 @@ static const ProtobufCFieldDescriptor newswire__v1__watch_topics_response__field
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "out_of_touch",
+    8,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__WatchTopicsResponse, out_of_touch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__watch_topics_response__field_indices_by_name[] = {
   5,   /* field[5] = cluster_id */
@@ -1236,13 +1248,14 @@ static const unsigned newswire__v1__watch_topics_response__field_indices_by_name
   1,   /* field[1] = deleted_topics */
   4,   /* field[4] = metadata_offset */
   2,   /* field[2] = nodes */
+  7,   /* field[7] = out_of_touch */
   6,   /* field[6] = recovery_epoch */
   0,   /* field[0] = topics */
 };
 static const ProtobufCIntRange newswire__v1__watch_topics_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor newswire__v1__watch_topics_response__descriptor =
 {
@@ -1252,7 +1265,7 @@ const ProtobufCMessageDescriptor newswire__v1__watch_topics_response__descriptor
   "Newswire__V1__WatchTopicsResponse",
   "newswire.v1",
   sizeof(Newswire__V1__WatchTopicsResponse),
-  7,
+  8,
   newswire__v1__watch_topics_response__field_descriptors,
   newswire__v1__watch_topics_response__field_indices_by_name,
   1,  newswire__v1__watch_topics_response__number_ranges,

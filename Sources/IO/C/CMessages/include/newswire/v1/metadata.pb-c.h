@@ -210,10 +210,11 @@ struct  Newswire__V1__WatchTopicsResponse
   int64_t metadata_offset;
   char *cluster_id;
   int32_t recovery_epoch;
+  protobuf_c_boolean out_of_touch;
 };
 #define NEWSWIRE__V1__WATCH_TOPICS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__watch_topics_response__descriptor) \
-    , 0,NULL, 0,NULL, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0 }
+    , 0,NULL, 0,NULL, 0,NULL, 0, 0, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 /* Newswire__V1__DescribeClusterRequest methods */
