@@ -266,18 +266,21 @@ def cold(cluster, settings, figures):
     # Long enough to be covered by the reads, so that every measured write has concurrent readers.
     seconds = max(4, int(gigabytes * 1.5))
     write = ("produce", "--rate", rate, "--records", rate * seconds, "--warm-up", rate, "--seconds", seconds)
-    cluster.forget_pages()
-    # The host of a virtual machine needs a while to reclaim the freed memory.
-    time.sleep(5)
-    alone = cluster.bench(*write)
-    writing = cluster.begin(*write)
-    reading = cluster.bench("consume", "--records", records, "--topic", "cold", "--warm-up", 0)
-    beside = writing.results()[0]
+    alone, beside, readings = [], [], []
+    # A single stall of the disk decides a p99, with or without readers.
+    for _ in range(settings.rounds):
+        cluster.forget_pages()
+        # The host of a virtual machine needs a while to reclaim the freed memory.
+        time.sleep(5)
+        alone.append(cluster.bench(*write))
+        writing = cluster.begin(*write)
+        readings.append(cluster.bench("consume", "--records", records, "--topic", "cold", "--warm-up", 0))
+        beside.append(writing.results()[0])
     name = f"{gigabytes:g} GB read cold while writing at half speed"
-    figures.add(f"{name}: p99 of writes, limit: without", beside["latency_ms"]["p99"], "ms", None,
-                alone["latency_ms"]["p99"], ("<=", 4))
-    figures.add(f"{name}: written, limit: without", beside[SPEED], "MB/s", None, alone[SPEED])
-    figures.add(f"{name}: read", reading[SPEED], "MB/s")
+    latencies = Rounds([result["latency_ms"] for result in alone], [result["latency_ms"] for result in beside])
+    latencies.add(figures, f"{name}: p99 of writes, limit: without", "p99", "ms", ratio_bound=("<=", 4))
+    Rounds(alone, beside).add(figures, f"{name}: written, limit: without", SPEED, "MB/s")
+    figures.add(f"{name}: read", statistics.median(reading[SPEED] for reading in readings), "MB/s")
     cluster.forget_pages()
     reading = cluster.bench("consume", "--records", min(records, 2_000_000), "--topic", "cold", "--warm-up", 0)
     figures.add("read cold, without writers", reading[SPEED], "MB/s")
