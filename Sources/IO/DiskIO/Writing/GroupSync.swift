@@ -11,6 +11,8 @@ internal import SegmentedLog
 final class GroupSync {
   /// Writing back starts early once this much has been written, and as much is left.
   private static let aheadBytes = 1 << 20
+  /// A write of this size is worth a system call to start writing it back.
+  private static let largeBytes = 256 << 10
   /// So many checkpoints at once show that they are frequent, and worth a second manifest file for each log.
   private static let frequentCount = 8
 
@@ -46,7 +48,8 @@ final class GroupSync {
     for writer in writers {
       let bytes = writer.bytesToSync
       writer.finishWrites()
-      (written, left) = (written + bytes, left - bytes)
+      left -= bytes
+      if bytes >= Self.largeBytes, left >= Self.largeBytes { writer.beginSync() } else { written += bytes }
       guard written >= Self.aheadBytes, left >= Self.aheadBytes, choice.isTogether(writers.count) else { continue }
       journal?.writeBackAll()
       written = 0
