@@ -225,9 +225,9 @@ private final class DeletesAlone: Wiring {
     switch event {
     case .followerHolds(let member, let epoch, let held, _):
       return [.followerHolds(member, leaderEpoch: epoch, held: held, logStart: partition.log.logEndOffset)]
-    case .followerAsked(var position, let offset):
+    case .followerAsked(var position, let mismatch):
       position.logStartOffset = partition.log.logEndOffset
-      return [.followerAsked(position, differsAt: offset)]
+      return [.followerAsked(position, mismatch: mismatch)]
     default: return [event]
     }
   }

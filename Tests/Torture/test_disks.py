@@ -26,12 +26,13 @@ class Writer:
         self.acknowledged = {}
         self.number = 0
 
-    def write(self, partition, seconds=10.0, size=200):
+    def write(self, partition, seconds=10.0, size=200, key=None):
         """Writes one record through any broker that accepts it, within a time limit."""
         self.number += 1
         value = f"{self.number}:".encode() + bytes(size)
+        record = types.Record(key=key or b"%d" % self.number, value=value)
         request = broker.ProduceRequest(
-            topic=TOPIC, partition=partition, acks=broker.ACKS_ALL, records=[types.Record(value=value)]
+            topic=TOPIC, partition=partition, acks=broker.ACKS_ALL, records=[record]
         )
         end = time.monotonic() + seconds
         turn = 0
@@ -131,7 +132,7 @@ class Cluster(Machines):
 
 @pytest.fixture
 def cluster(scratch):
-    with Cluster(scratch) as cluster:
+    with Cluster(scratch, environment={"NEWSWIRE_COMPACTION_CHECK_INTERVAL": "500ms"}) as cluster:
         yield cluster
 
 
@@ -260,34 +261,61 @@ def test_a_flipped_bit_is_found_and_mended_from_the_others(cluster, is_leader):
     writer.verify()
 
 
-@pytest.mark.parametrize("is_restarted_alone", [False, True], ids=["at once", "after another restart"])
-def test_a_flipped_epoch_does_not_make_a_lost_batch_pass_for_its_successor(cluster, is_restarted_alone):
-    writer = cluster.prepare()
-    partition = cluster.leaders().index(2)
-    links = every_pair("broker-2", BROKERS)
-    cluster.cut(links)
+def disguise_a_lost_batch(cluster, writer, partition):
+    """Leaves broker 2 dead and cut off. Its last batch was never replicated, but has the leader epoch of the one that has
+    replaced it, whose key is `successor`. Returns its segment and offset."""
+    cluster.cut(every_pair("broker-2", BROKERS))
     # Too large for the journal, which would restore the bit.
-    records = [types.Record(value=b"lost" * 20_000)]
+    records = [types.Record(key=b"lost", value=b"lost" * 20_000)]
     request = broker.ProduceRequest(topic=TOPIC, partition=partition, acks=broker.ACKS_LEADER, records=records)
     segment = segments_of(cluster, "broker-2", partition)[-1]
     position = segment.stat().st_size
     lost = cluster.broker("broker-2").Produce(request, timeout=5).partitions[0]
     cluster.kill("broker-2")
     cluster.wait_until_led_elsewhere(2)
-    writer.write(partition)
+    writer.write(partition, key=b"successor")
     assert (partition, lost.base_offset) in writer.acknowledged
     with open(segment, "r+b") as file:
         file.seek(position + 12)
         file.write(cluster.partitions(TOPIC)[partition].leader_epoch.to_bytes(4, "big"))
+    return segment, lost.base_offset
+
+
+@pytest.mark.parametrize("is_restarted_alone", [False, True], ids=["at once", "after another restart"])
+def test_a_flipped_epoch_does_not_make_a_lost_batch_pass_for_its_successor(cluster, is_restarted_alone):
+    writer = cluster.prepare()
+    partition = cluster.leaders().index(2)
+    segment, _ = disguise_a_lost_batch(cluster, writer, partition)
     if is_restarted_alone:
         cluster.start("broker-2")
         until("its recovery", lambda: f'{segment.parent.name}","scanned"' in cluster.log("broker-2").read_text())
         cluster.terminate("broker-2")
         until("its end", lambda: cluster.has_ended("broker-2"))
-    cluster.join(links)
+    cluster.join(every_pair("broker-2", BROKERS))
     cluster.start("broker-2")
     cluster.wait_until_equal()
     writer.verify()
+
+
+@pytest.mark.parametrize("is_removed", [False, True], ids=["kept", "removed"])
+def test_a_lost_batch_does_not_pass_for_a_successor_that_compaction_has_passed(cluster, is_removed):
+    writer = cluster.prepare(**{"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"})
+    partition = cluster.leaders().index(2)
+    _, offset = disguise_a_lost_batch(cluster, writer, partition)
+    for _ in range(3):
+        writer.write(partition, size=60_000, key=b"successor" if is_removed else b"other")
+    leader = cluster.broker(f"broker-{cluster.leaders()[partition]}")
+    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=TOPIC, partitions=[partition])])
+
+    def is_compacted():
+        return leader.DescribeLogs(request, timeout=5).logs[0].compaction.cleaned_end_offset > offset + 1
+
+    until("the leader's compaction", is_compacted, 60)
+    cluster.join(every_pair("broker-2", BROKERS))
+    cluster.start("broker-2")
+    cluster.wait_until_equal()
+    cluster.kill("broker-2")
+    assert not [file for file in segments_of(cluster, "broker-2", partition) if b"lostlost" in file.read_bytes()]
 
 
 def segments_of(cluster, machine, partition):

@@ -5,9 +5,9 @@ internal import SegmentedLog
 extension Partition {
   /// Compares the follower's log with this one, using the leader epoch of its last batch.
   mutating func followerAsked(
-    _ position: ReplicaPosition, differsAt: Offset?, _ moment: Moment, into effects: inout [PartitionEffect]
+    _ position: ReplicaPosition, _ mismatch: BatchMismatch?, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    let answer = answer(to: position, differsAt: differsAt, moment.history)
+    let answer = answer(to: position, mismatch, moment.history)
     effects.append(.answerFollower(position, answer))
     guard case .leader(var leadership) = role else { return }
     switch answer {
@@ -31,7 +31,8 @@ extension Partition {
     if case .leader(let leadership) = role { leadership.leastHeld } else { nil }
   }
 
-  private func answer(to position: ReplicaPosition, differsAt: Offset?, _ history: LogHistory) -> FollowerAnswer {
+  private func answer(to position: ReplicaPosition, _ mismatch: BatchMismatch?, _ history: LogHistory) -> FollowerAnswer
+  {
     let epochs = history.epochs
     if let refusal = notLeader() ?? epochMismatch(position.leaderEpoch) { return .refused(refusal) }
     guard case .leader(let leadership) = role, leadership.replicas.contains(position.replica.broker) else {
@@ -74,7 +75,8 @@ extension Partition {
     {
       return .diverged(epoch: earlier, endOffset: own.endOffset, acknowledged: acknowledged)
     }
-    return differsAt.map { .diverged(epoch: lastEpoch, endOffset: $0, acknowledged: acknowledged) } ?? agreed
+    guard let end = truncation(of: position, for: mismatch) else { return agreed }
+    return .diverged(epoch: lastEpoch, endOffset: end, acknowledged: acknowledged)
   }
 
   /// Tells a follower to start over at this log's start, with the producers that its records will not reveal.

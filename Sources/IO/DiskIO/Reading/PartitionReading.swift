@@ -250,12 +250,16 @@ extension PartitionLog {
   }
 
   /// Finds the batch that contains `offset`, to compare it with another replica's. The result is nil if there is no
-  /// intact one, or if compaction may have changed it.
-  public func comparableBatch(containing offset: Offset, completion: @escaping (RecordBatchHeader?) -> Void) {
-    guard offset >= log.cleaned.comparedEnd,
+  /// intact one.
+  public func batchHeader(containing offset: Offset, completion: @escaping (RecordBatchHeader?) -> Void) {
+    guard
       case .lookUp(let search) = log.read(from: offset, bytesMax: 0, below: logEndOffset, deleted: true, checked: true)
     else { return completion(nil) }
-    lookInTurn(unless: nil, search.firstHeader) { completion(try? $0.get()) }
+    let layout = log.layout
+    lookInTurn(unless: nil, search.firstHeader) { [self] result in
+      guard case .failure = result, layout != log.layout else { return completion(try? result.get()) }
+      batchHeader(containing: offset, completion: completion)
+    }
   }
 
   /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none. Fails with `closed` if

@@ -404,8 +404,8 @@ final class LocalPartition {
   // MARK: Followers and their leader
 
   /// Takes a follower's position. The answer goes out through the lane's replication.
-  func followerAsked(_ position: ReplicaPosition, differsAt: Offset? = nil) {
-    handle(.followerAsked(position, differsAt: differsAt))
+  func followerAsked(_ position: ReplicaPosition, mismatch: BatchMismatch? = nil) {
+    handle(.followerAsked(position, mismatch: mismatch))
   }
 
   /// Notes that a follower holds everything from `logStart` up to `held`.
@@ -424,7 +424,7 @@ final class LocalPartition {
 
   /// Takes the leader's answer to the position that this replica reported.
   func leaderAnswered(_ position: ReplicaPosition, _ answer: FollowerAnswer) {
-    if case .agreed = answer { log.isEndInDoubt = false }
+    judgeLastBatch(by: answer, to: position)
     handle(.leaderAnswered(to: position, answer))
   }
 
@@ -470,6 +470,7 @@ final class LocalPartition {
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
   private func logCut(_ result: Result<Void, LogFailure>) {
+    if case .success = result, lastBatch == .isBeingCut { log.isEndInDoubt = false }
     lastBatch = .unread
     switch result {
     case .success: handle(.logCut(log.ends))

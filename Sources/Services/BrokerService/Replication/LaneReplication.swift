@@ -167,14 +167,15 @@ final class LaneReplication: DeferredWork {
 
   private func asked(_ question: FollowerQuestion, about place: TopicPartition, _ feeder: FollowerFeeder) {
     let partition = lane.replica(of: place)
-    // With a disk that hangs, it matters more that the follower can take over.
-    let checksum = question.lastChecksum.flatMap { partition?.isDiskHanging == false ? $0 : nil }
+    let position = question.position
+    // A follower that could take over must not wait for a disk that hangs.
+    let mayWait = partition.map { !$0.isDiskHanging || $0.state.isDispensable(position) } ?? false
+    let checksum = mayWait ? question.lastChecksum : nil
     // A follower repeats its question while the disk is being read for it.
     guard checksum == nil || feeder.question(about: place) != question else { return }
     stop(place, feeder)
     feeder.asked(question, about: place)
     followers[place, default: []].append(feeder)
-    let position = question.position
     guard let partition else {
       let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
       return refused(place, position, refusal, feeder, nil)
@@ -183,9 +184,9 @@ final class LaneReplication: DeferredWork {
     guard let checksum, partition.state.leaderEpoch == position.leaderEpoch else {
       return partition.followerAsked(position)
     }
-    partition.log.comparableBatch(containing: position.logEndOffset - 1) { [self] own in
+    partition.log.batchHeader(containing: position.logEndOffset - 1) { [self] own in
       guard feeder.question(about: place) == question, !isOvertaken(feeder, place) else { return }
-      partition.followerAsked(position, differsAt: own?.checksum == checksum ? nil : own?.baseOffset)
+      partition.followerAsked(position, mismatch: own.flatMap { BatchMismatch($0, checksum: checksum) })
     }
   }
 
