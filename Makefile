@@ -13,8 +13,12 @@ STRICT := -Xswiftc -warnings-as-errors --explicit-target-dependency-import-check
 # Tables that would each take over 1 MB of every process's memory: that of the symbols, which nothing looks up, and that
 # of the relocations, which glibc can read packed since 2.36.
 SMALL := -Xlinker --no-export-dynamic \
-	$(if $(shell grep -ls GLIBC_ABI_DT_RELR /lib/*/libc.so.6),-Xswiftc -use-ld=lld -Xlinker -zpack-relative-relocs)
-RELEASE := -c release --static-swift-stdlib -Xswiftc -enforce-exclusivity=unchecked $(SMALL) $(STRICT)
+	$(if $(shell grep -ls GLIBC_ABI_DT_RELR /lib/*/libc.so.6),-Xlinker -zpack-relative-relocs)
+# Link-time optimization inlines across modules, which saves a sixth of a small request's time. It takes minutes, and
+# `make LTO=` does without. Line tables are enough for backtraces and profiles.
+LTO ?= full
+FAST := $(if $(LTO),--experimental-lto-mode=$(LTO) -Xswiftc -gline-tables-only) -Xswiftc -enforce-exclusivity=unchecked
+RELEASE := -c release --static-swift-stdlib -Xswiftc -use-ld=lld $(FAST) $(SMALL) $(STRICT)
 BIN := .build/release
 PROGRAMS := newswire newswire-coordinator newswire-broker newswire-group-coordinator
 
