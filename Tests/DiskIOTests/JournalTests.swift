@@ -348,14 +348,18 @@ struct JournalTests {
     #expect(try await again.get { $0.logEndOffset } == Offset(Int64(count + 3)))
   }
 
-  @Test("has the disk start on a large group while the rest is written", .timeLimit(.minutes(1)))
-  func largeGroup() async throws {
+  /// One sync of the whole disk confirms the group. Ahead of it goes another one or, if the writes are large, a start for
+  /// each but the last.
+  @Test(
+    "has the disk start on a large group while the rest is written", .timeLimit(.minutes(1)),
+    arguments: [(200_000, 2...7), (400_000, 16...16)])
+  func largeGroup(bytes: Int, syncsCount: ClosedRange<Int>) async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
     var opened: [TestLog] = []
-    for index in Int32(0)..<8 { opened.append(try await bench.open(folder, index)) }
-    let (logs, content) = (opened, try batch(1, bytes: 400_000))
+    for index in Int32(0)..<16 { opened.append(try await bench.open(folder, index)) }
+    let (logs, content) = (opened, try batch(1, bytes: bytes))
     let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
     defer { syncs.end() }
     try await bench.on {
@@ -367,9 +371,8 @@ struct JournalTests {
       while try await log.get({ $0.syncedEndOffset }) == .zero { try await Task.sleep(for: .milliseconds(1)) }
       #expect(try await log.read(0) == stamped(content, 0))
     }
-    // One sync of the whole disk confirms the group, and another one has gone ahead.
-    while syncs.seenCount < 2 { try await Task.sleep(for: .milliseconds(1)) }
-    #expect(syncs.seenCount < logs.count)
+    while syncs.seenCount < syncsCount.lowerBound { try await Task.sleep(for: .milliseconds(1)) }
+    #expect(syncsCount.contains(syncs.seenCount))
   }
 
   @Test("is gone when its folder is released in order, and stays for the next start when the disk has failed")
