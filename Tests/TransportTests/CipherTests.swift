@@ -38,31 +38,34 @@ private final class Direction {
 
 @Suite("AES-GCM as TLS uses it")
 struct CipherTests {
-  private static let ciphers = [("AES-128-GCM", 16), ("AES-256-GCM", 32)]
+  private static let libraries = [NEWSWIRE_GCM_MULTI_BUFFER, NEWSWIRE_GCM_GCRYPT]
+  private static let ciphers = libraries.flatMap { [($0, "AES-128-GCM", 16), ($0, "AES-256-GCM", 32)] }
 
   private func bytes(_ count: Int, _ random: inout Seeded) -> [UInt8] {
     (0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) }
   }
 
   #if arch(x86_64)
-    @Test("comes from the faster library, unless OpenSSL is new enough to contain its code")
-    func library() {
-      let (used, usual) = (newswire_tls_cipher("AES-128-GCM"), EVP_CIPHER_fetch(nil, "AES-128-GCM", nil))
+    @Test(
+      "comes from a faster library, unless OpenSSL is new enough", arguments: zip(libraries, ["Intel", "Libgcrypt"]))
+    func library(gcm: newswire_gcm, name: String) {
+      let (used, usual) = (newswire_gcm_cipher(gcm, "AES-128-GCM"), EVP_CIPHER_fetch(nil, "AES-128-GCM", nil))
       defer { for cipher in [used, usual] { EVP_CIPHER_free(cipher) } }
       let isOwn = String(cString: OSSL_PROVIDER_get0_name(EVP_CIPHER_get0_provider(used))) == "newswire"
       #expect(String(cString: OSSL_PROVIDER_get0_name(EVP_CIPHER_get0_provider(usual))) == "default")
       #expect(isOwn == (OPENSSL_VERSION_MAJOR == 3 && OPENSSL_VERSION_MINOR == 0))
-      #expect(TLSContext.cipherLibrary.hasPrefix(isOwn ? "Intel" : "OpenSSL"))
+      #expect(String(cString: newswire_gcm_name(gcm)).hasPrefix(isOwn ? name : "OpenSSL"))
+      #expect(TLSContext.cipherLibrary.hasPrefix("OpenSSL") == !isOwn)
     }
   #endif
 
   @Test("gives the same bytes as OpenSSL's own, for records of all sizes", arguments: ciphers)
-  func sameAsOpenSSL(name: String, keyBytes: Int) {
+  func sameAsOpenSSL(gcm: newswire_gcm, name: String, keyBytes: Int) {
     var random = Seeded(7)
     let key = bytes(keyBytes, &random)
     let reference = Direction(EVP_CIPHER_fetch(nil, name, "provider=default"), key: key, encrypts: true)
-    let sending = Direction(newswire_tls_cipher(name), key: key, encrypts: true)
-    let receiving = Direction(newswire_tls_cipher(name), key: key, encrypts: false)
+    let sending = Direction(newswire_gcm_cipher(gcm, name), key: key, encrypts: true)
+    let receiving = Direction(newswire_gcm_cipher(gcm, name), key: key, encrypts: false)
     let source = bytes(16_385, &random)
     for count in Array(1...1_600) + [4_095, 4_096, 8_193, 16_383, 16_384, 16_385] {
       let (plain, header, nonce) = (Array(source.suffix(count)), bytes(5, &random), bytes(12, &random))
@@ -73,11 +76,11 @@ struct CipherTests {
   }
 
   @Test("refuses a record if any bit of its header, content or tag has changed", arguments: ciphers)
-  func forged(name: String, keyBytes: Int) throws {
+  func forged(gcm: newswire_gcm, name: String, keyBytes: Int) throws {
     var random = Seeded(8)
     let (key, header, nonce) = (bytes(keyBytes, &random), bytes(5, &random), bytes(12, &random))
-    let sending = Direction(newswire_tls_cipher(name), key: key, encrypts: true)
-    let receiving = Direction(newswire_tls_cipher(name), key: key, encrypts: false)
+    let sending = Direction(newswire_gcm_cipher(gcm, name), key: key, encrypts: true)
+    let receiving = Direction(newswire_gcm_cipher(gcm, name), key: key, encrypts: false)
     let whole = header + (try #require(sending.record(bytes(300, &random), header: header, nonce: nonce)))
     for bit in 0..<whole.count * 8 {
       var forged = whole
@@ -87,9 +90,9 @@ struct CipherTests {
     #expect(receiving.record(Array(whole[5...]), header: header, nonce: nonce) != nil)
   }
 
-  @Test("never encrypts a second record under the nonce of the first")
-  func nonceOnce() {
-    let sending = Direction(newswire_tls_cipher("AES-128-GCM"), key: Array(1...16), encrypts: true)
+  @Test("never encrypts a second record under the nonce of the first", arguments: libraries)
+  func nonceOnce(gcm: newswire_gcm) {
+    let sending = Direction(newswire_gcm_cipher(gcm, "AES-128-GCM"), key: Array(1...16), encrypts: true)
     #expect(sending.record([1], header: [2], nonce: Array(1...12)) != nil)
     #expect(sending.record([1], header: [2], nonce: nil) == nil)
   }

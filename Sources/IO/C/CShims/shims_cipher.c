@@ -1,4 +1,3 @@
-#define _GNU_SOURCE 1
 #include "shims_cipher.h"
 
 #include <openssl/core_dispatch.h>
@@ -7,66 +6,59 @@
 #include <openssl/params.h>
 #include <openssl/provider.h>
 #include <pthread.h>
+#include <string.h>
+
+#include "gcm.h"
+
+#ifdef __x86_64__
+#include <cpuid.h>
+#endif
 
 #define PROVIDER "newswire"
 #define PREFERRED "?provider=" PROVIDER
 
-/// The library context with the provider; NULL to use OpenSSL as it is. It is not the default context, because a
-/// program that uses the client library may need AES-GCM in ways that TLS does not.
-static OSSL_LIB_CTX *library;
-static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-#if __has_include(<intel-ipsec-mb.h>)
-#define NO_COMPAT_IMB_API_053
-#include <intel-ipsec-mb.h>
-#endif
-
-// The library exists only for x86-64, and has had a self-test since 1.3. Later versions of OpenSSL contain its code.
-#if defined(IMB_FEATURE_SELF_TEST_PASS) && OPENSSL_VERSION_MAJOR == 3 && OPENSSL_VERSION_MINOR == 0
-#include <dlfcn.h>
-#include <link.h>
-#include <stdbool.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/mman.h>
-
-#define LIBRARY_NAME "Intel Multi-Buffer Crypto " IMB_VERSION_STR
-
-enum { NONCE_BYTES = 12, TAG_BYTES = 16 };
-
-/// The library's functions for one key size.
+/// A library, and the context of OpenSSL in which it is a provider. That is not the default context, because a program that
+/// uses the client library may need AES-GCM in ways that TLS does not.
 typedef struct {
-  size_t key_bytes;
-  aes_gcm_pre_t expand;
-  aes_gcm_init_t begin;
-  aes_gcm_enc_dec_update_t encrypt, decrypt;
-  aes_gcm_enc_dec_finalize_t end_encrypting, end_decrypting;
-} Algorithm;
+  const GCMLibrary *(*load)(void);
+  bool is_tried;
+  const GCMLibrary *library;
+  /// NULL to use OpenSSL as it is.
+  OSSL_LIB_CTX *context;
+} Source;
 
-static Algorithm aes128, aes256;
+static Source sources[] = {
+    [NEWSWIRE_GCM_OPENSSL] = {.is_tried = true},
+    [NEWSWIRE_GCM_MULTI_BUFFER] = {newswire_load_multi_buffer},
+    [NEWSWIRE_GCM_GCRYPT] = {newswire_load_gcrypt}};
+/// The library whose provider is being started. OpenSSL passes no argument to it.
+static const GCMLibrary *starting;
+/// Guards `sources` and `starting`.
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
 /// One direction of a connection. It accepts only the order in which TLS 1.3 processes a record: nonce, header,
 /// content, end. So no nonce is used twice.
 typedef struct {
-  _Alignas(64) struct gcm_key_data key;
-  struct gcm_context_data record;
-  const Algorithm *algorithm;
+  const GCMLibrary *library;
+  size_t key_bytes;
+  /// NULL without a key.
+  void *state;
   enum { AWAITS_NONCE, AWAITS_HEADER, AWAITS_CONTENT } stage;
-  bool encrypts, has_key, has_tag;
+  bool encrypts, has_tag;
   uint8_t nonce[NONCE_BYTES];
   /// Encrypting: the tag of the last record. Decrypting: the tag that the current record claims.
   uint8_t tag[TAG_BYTES];
 } Cipher;
 
-static void *create(const Algorithm *algorithm) {
-  Cipher *cipher = aligned_alloc(_Alignof(Cipher), sizeof(Cipher));
-  if (cipher) *cipher = (Cipher){.algorithm = algorithm};
+static void *create(const GCMLibrary *library, size_t key_bytes) {
+  Cipher *cipher = OPENSSL_malloc(sizeof(Cipher));
+  if (cipher) *cipher = (Cipher){library, key_bytes};
   return cipher;
 }
 
 static void destroy(Cipher *cipher) {
-  if (cipher) OPENSSL_cleanse(cipher, sizeof *cipher);
-  free(cipher);
+  if (cipher && cipher->state) cipher->library->destroy(cipher->state);
+  OPENSSL_clear_free(cipher, sizeof(Cipher));
 }
 
 static bool is(const OSSL_PARAM *parameter, const char *key) { return strcmp(parameter->key, key) == 0; }
@@ -97,7 +89,7 @@ static int get_state(Cipher *cipher, OSSL_PARAM *parameter) {
     } else if (is(parameter, OSSL_CIPHER_PARAM_IVLEN)) {
       is_set = OSSL_PARAM_set_size_t(parameter, NONCE_BYTES);
     } else if (is(parameter, OSSL_CIPHER_PARAM_KEYLEN)) {
-      is_set = OSSL_PARAM_set_size_t(parameter, cipher->algorithm->key_bytes);
+      is_set = OSSL_PARAM_set_size_t(parameter, cipher->key_bytes);
     }
     if (!is_set) return 0;
   }
@@ -109,10 +101,11 @@ static int begin(Cipher *cipher, bool encrypts, const uint8_t *key, size_t key_b
   cipher->encrypts = encrypts;
   cipher->has_tag = false;
   cipher->stage = AWAITS_NONCE;
-  if ((key && key_bytes != cipher->algorithm->key_bytes) || (nonce && nonce_bytes != NONCE_BYTES)) return 0;
+  if ((key && key_bytes != cipher->key_bytes) || (nonce && nonce_bytes != NONCE_BYTES)) return 0;
   if (key) {
-    cipher->algorithm->expand(key, &cipher->key);
-    cipher->has_key = true;
+    if (cipher->state) cipher->library->destroy(cipher->state);
+    cipher->state = cipher->library->create(key, key_bytes);
+    if (!cipher->state) return 0;
   }
   if (nonce) {
     memcpy(cipher->nonce, nonce, NONCE_BYTES);
@@ -133,14 +126,13 @@ static int begin_decrypting(Cipher *cipher, const uint8_t *key, size_t key_bytes
 
 /// Without `output`, the input is the record's header, which is only authenticated.
 static int update(Cipher *cipher, uint8_t *output, size_t *count, size_t room, const uint8_t *input, size_t bytes) {
-  const Algorithm *algorithm = cipher->algorithm;
   if (!output) {
-    if (cipher->stage != AWAITS_HEADER || !cipher->has_key || !input) return 0;
-    algorithm->begin(&cipher->key, &cipher->record, cipher->nonce, input, bytes);
+    if (cipher->stage != AWAITS_HEADER || !cipher->state || !input) return 0;
+    if (!cipher->library->begin(cipher->state, cipher->nonce, input, bytes)) return 0;
     cipher->stage = AWAITS_CONTENT;
   } else {
     if (cipher->stage != AWAITS_CONTENT || room < bytes || (!input && bytes > 0)) return 0;
-    (cipher->encrypts ? algorithm->encrypt : algorithm->decrypt)(&cipher->key, &cipher->record, output, input, bytes);
+    if (!cipher->library->update(cipher->state, cipher->encrypts, output, input, bytes)) return 0;
   }
   *count = bytes;
   return 1;
@@ -150,20 +142,16 @@ static int end(Cipher *cipher, uint8_t *output, size_t *count, size_t room) {
   if (cipher->stage != AWAITS_CONTENT) return 0;
   cipher->stage = AWAITS_NONCE;
   *count = 0;
-  if (cipher->encrypts) {
-    cipher->algorithm->end_encrypting(&cipher->key, &cipher->record, cipher->tag, TAG_BYTES);
-    cipher->has_tag = true;
-    return 1;
-  }
+  if (cipher->encrypts) return cipher->has_tag = cipher->library->end(cipher->state, true, cipher->tag);
   uint8_t computed[TAG_BYTES];
-  cipher->algorithm->end_decrypting(&cipher->key, &cipher->record, computed, TAG_BYTES);
-  return cipher->has_tag && CRYPTO_memcmp(computed, cipher->tag, TAG_BYTES) == 0;
+  return cipher->library->end(cipher->state, false, computed) && cipher->has_tag &&
+         CRYPTO_memcmp(computed, cipher->tag, TAG_BYTES) == 0;
 }
 
-static int describe(const Algorithm *algorithm, OSSL_PARAM *parameter) {
+static int describe(size_t key_bytes, OSSL_PARAM *parameter) {
   for (; parameter->key; parameter++) {
     size_t value = 0;
-    if (is(parameter, OSSL_CIPHER_PARAM_KEYLEN)) value = algorithm->key_bytes;
+    if (is(parameter, OSSL_CIPHER_PARAM_KEYLEN)) value = key_bytes;
     if (is(parameter, OSSL_CIPHER_PARAM_IVLEN)) value = NONCE_BYTES;
     if (is(parameter, OSSL_CIPHER_PARAM_MODE)) value = EVP_CIPH_GCM_MODE;
     if (is(parameter, OSSL_CIPHER_PARAM_BLOCK_SIZE) || is(parameter, OSSL_CIPHER_PARAM_AEAD) ||
@@ -177,9 +165,9 @@ static int describe(const Algorithm *algorithm, OSSL_PARAM *parameter) {
 
 #define FUNCTION(id, function) {OSSL_FUNC_##id, (void (*)(void))function}
 
-#define CIPHER(name)                                                                          \
-  static void *create_##name(void *provider) { return create(&name); }                        \
-  static int describe_##name(OSSL_PARAM *parameters) { return describe(&name, parameters); }  \
+#define CIPHER(name, bytes)                                                                   \
+  static void *create_##name(void *library) { return create(library, bytes); }                \
+  static int describe_##name(OSSL_PARAM *parameters) { return describe(bytes, parameters); }  \
   static const OSSL_DISPATCH functions_##name[] = {                                           \
       FUNCTION(CIPHER_NEWCTX, create_##name),          FUNCTION(CIPHER_FREECTX, destroy),     \
       FUNCTION(CIPHER_ENCRYPT_INIT, begin_encrypting), FUNCTION(CIPHER_UPDATE, update),       \
@@ -187,8 +175,8 @@ static int describe(const Algorithm *algorithm, OSSL_PARAM *parameter) {
       FUNCTION(CIPHER_GET_CTX_PARAMS, get_state),      FUNCTION(CIPHER_SET_CTX_PARAMS, set_state), \
       FUNCTION(CIPHER_GET_PARAMS, describe_##name),    {0}};
 
-CIPHER(aes128)
-CIPHER(aes256)
+CIPHER(aes128, 16)
+CIPHER(aes256, 32)
 
 static const OSSL_ALGORITHM *offer(void *provider, int operation, int *is_volatile) {
   static const OSSL_ALGORITHM ciphers[] = {
@@ -203,44 +191,8 @@ static int start_provider(const OSSL_CORE_HANDLE *core, const OSSL_DISPATCH *giv
                           void **provider) {
   static const OSSL_DISPATCH functions[] = {FUNCTION(PROVIDER_QUERY_OPERATION, offer), {0}};
   *offered = functions;
+  *provider = (void *)starting;
   return 1;
-}
-
-/// Unmaps the pages of the code that contains `function`; those that are needed come back. The library's self-test
-/// touches megabytes of algorithms that are never used again.
-static int release_code(struct dl_phdr_info *object, size_t size, void *function) {
-  for (const ElfW(Phdr) *segment = object->dlpi_phdr; segment < object->dlpi_phdr + object->dlpi_phnum; segment++) {
-    const uintptr_t start = object->dlpi_addr + segment->p_vaddr;
-    if (segment->p_type != PT_LOAD || (uintptr_t)function - start >= segment->p_memsz) continue;
-    madvise((void *)start, segment->p_memsz, MADV_DONTNEED);
-    return 1;
-  }
-  return 0;
-}
-
-/// Loads the library and lets it choose its functions for this processor. False if it is missing, is another version
-/// than its header, or has failed its self-test.
-static bool load_algorithms(void) {
-  void *handle = dlopen("libIPSec_MB.so.1", RTLD_NOW | RTLD_LOCAL);
-  if (!handle) return false;
-#define LOAD(name) __typeof__(name) *name = dlsym(handle, #name)
-  LOAD(imb_get_version);
-  LOAD(alloc_mb_mgr);
-  LOAD(init_mb_mgr_auto);
-  LOAD(free_mb_mgr);
-  if (!imb_get_version || imb_get_version() != IMB_VERSION_NUM) return false;
-  IMB_MGR *all = alloc_mb_mgr(0);
-  if (!all) return false;
-  init_mb_mgr_auto(all, NULL);
-  aes128 = (Algorithm){16, all->gcm128_pre, all->gcm128_init, all->gcm128_enc_update, all->gcm128_dec_update,
-                       all->gcm128_enc_finalize, all->gcm128_dec_finalize};
-  aes256 = (Algorithm){32, all->gcm256_pre, all->gcm256_init, all->gcm256_enc_update, all->gcm256_dec_update,
-                       all->gcm256_enc_finalize, all->gcm256_dec_finalize};
-  const uint64_t needed = IMB_CPUFLAGS_SSE | IMB_FEATURE_SELF_TEST_PASS;
-  const bool works = (all->features & needed) == needed;
-  free_mb_mgr(all);
-  dl_iterate_phdr(release_code, (void *)aes128.expand);
-  return works;
 }
 
 static int is_ordinary(OSSL_PROVIDER *provider, void *unused) {
@@ -248,35 +200,55 @@ static int is_ordinary(OSSL_PROVIDER *provider, void *unused) {
   return strcmp(name, "default") == 0 || strcmp(name, "base") == 0 || strcmp(name, "legacy") == 0;
 }
 
-static void prepare(void) {
+static void prepare(Source *source) {
+  source->is_tried = true;
+  // Later versions of OpenSSL bring vectorized code of their own.
+  if (OPENSSL_VERSION_MAJOR != 3 || OPENSSL_VERSION_MINOR != 0) return;
   // A machine that is configured for FIPS or for other providers keeps its choice.
   OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
   if (EVP_default_properties_is_fips_enabled(NULL) || !OSSL_PROVIDER_do_all(NULL, is_ordinary, NULL)) return;
-  OSSL_LIB_CTX *own = load_algorithms() ? OSSL_LIB_CTX_new() : NULL;
+  starting = source->library = source->load();
+  OSSL_LIB_CTX *own = starting ? OSSL_LIB_CTX_new() : NULL;
   if (own && OSSL_PROVIDER_add_builtin(own, PROVIDER, start_provider) && OSSL_PROVIDER_load(own, "default") &&
       OSSL_PROVIDER_load(own, PROVIDER)) {
-    library = own;
+    source->context = own;
   } else {
     OSSL_LIB_CTX_free(own);
     ERR_clear_error();
   }
 }
+
+static OSSL_LIB_CTX *context_of(newswire_gcm gcm) {
+  pthread_mutex_lock(&lock);
+  if (!sources[gcm].is_tried) prepare(&sources[gcm]);
+  pthread_mutex_unlock(&lock);
+  return sources[gcm].context;
+}
+
+static bool has_vaes_without_avx512(void) {
+#ifdef __x86_64__
+  unsigned a, b, c, d;
+  return __get_cpuid_count(7, 0, &a, &b, &c, &d) && (c & bit_VAES) && !(b & bit_AVX512F);
 #else
-#define LIBRARY_NAME ""
-static void prepare(void) {}
+  return false;
 #endif
+}
+
+newswire_gcm newswire_fastest_gcm(void) {
+  if (has_vaes_without_avx512() && context_of(NEWSWIRE_GCM_GCRYPT)) return NEWSWIRE_GCM_GCRYPT;
+  return context_of(NEWSWIRE_GCM_MULTI_BUFFER) ? NEWSWIRE_GCM_MULTI_BUFFER : NEWSWIRE_GCM_OPENSSL;
+}
+
+const char *newswire_gcm_name(newswire_gcm gcm) {
+  return context_of(gcm) ? sources[gcm].library->name : OpenSSL_version(OPENSSL_VERSION);
+}
+
+EVP_CIPHER *newswire_gcm_cipher(newswire_gcm gcm, const char *name) {
+  OSSL_LIB_CTX *context = context_of(gcm);
+  return EVP_CIPHER_fetch(context, name, context ? PREFERRED : NULL);
+}
 
 SSL_CTX *newswire_tls_context(const SSL_METHOD *method) {
-  pthread_once(&once, prepare);
-  return SSL_CTX_new_ex(library, library ? PREFERRED : NULL, method);
-}
-
-EVP_CIPHER *newswire_tls_cipher(const char *name) {
-  pthread_once(&once, prepare);
-  return EVP_CIPHER_fetch(library, name, library ? PREFERRED : NULL);
-}
-
-const char *newswire_tls_cipher_source(void) {
-  pthread_once(&once, prepare);
-  return library ? LIBRARY_NAME : OpenSSL_version(OPENSSL_VERSION);
+  OSSL_LIB_CTX *context = context_of(newswire_fastest_gcm());
+  return SSL_CTX_new_ex(context, context ? PREFERRED : NULL, method);
 }

@@ -15,7 +15,7 @@ public final class TLSContext: Sendable {
   }
 
   /// The library that computes AES-GCM in this process, with its version.
-  public static var cipherLibrary: String { String(cString: newswire_tls_cipher_source()) }
+  public static var cipherLibrary: String { String(cString: newswire_gcm_name(newswire_fastest_gcm())) }
 
   /// The side for which this context is used.
   public let role: Role

@@ -3,17 +3,28 @@
 
 #include <openssl/ssl.h>
 
-// OpenSSL 3.0 computes AES-GCM one block at a time. Intel's Multi-Buffer Crypto library uses the processor's vector
-// instructions and is three times as fast where it has VAES. If that library is installed, it is offered to OpenSSL as
-// a provider. Everything else in TLS remains OpenSSL's.
+// OpenSSL 3.0 computes AES-GCM one block at a time. If a library is installed that uses the processor's vector
+// instructions (VAES), it is offered to OpenSSL as a provider. Everything else in TLS remains OpenSSL's.
 
-/// Like `SSL_CTX_new`, but with the fastest AES-GCM available.
+/// Who computes AES-GCM. OpenSSL stands in for a library that cannot be used.
+typedef enum {
+  NEWSWIRE_GCM_OPENSSL,
+  /// Intel's Multi-Buffer Crypto: three times as fast with VAES and AVX-512.
+  NEWSWIRE_GCM_MULTI_BUFFER,
+  /// Libgcrypt: a third faster with VAES alone.
+  NEWSWIRE_GCM_GCRYPT,
+} newswire_gcm;
+
+/// The best choice for this machine.
+newswire_gcm newswire_fastest_gcm(void);
+
+/// The library's name and version.
+const char *newswire_gcm_name(newswire_gcm gcm);
+
+/// The library's cipher of this name. Release it with `EVP_CIPHER_free`.
+EVP_CIPHER *newswire_gcm_cipher(newswire_gcm gcm, const char *name);
+
+/// Like `SSL_CTX_new`, but with the fastest AES-GCM.
 SSL_CTX *newswire_tls_context(const SSL_METHOD *method);
-
-/// The cipher that such a context uses under `name`. Release it with `EVP_CIPHER_free`.
-EVP_CIPHER *newswire_tls_cipher(const char *name);
-
-/// Which library computes AES-GCM, with its version.
-const char *newswire_tls_cipher_source(void);
 
 #endif
