@@ -225,9 +225,9 @@ private final class DeletesAlone: Wiring {
     switch event {
     case .followerHolds(let member, let epoch, let held, _):
       return [.followerHolds(member, leaderEpoch: epoch, held: held, logStart: partition.log.logEndOffset)]
-    case .followerAsked(var position, let mismatch):
+    case .followerAsked(var position):
       position.logStartOffset = partition.log.logEndOffset
-      return [.followerAsked(position, mismatch: mismatch)]
+      return [.followerAsked(position)]
     default: return [event]
     }
   }

@@ -117,6 +117,6 @@ final class Fault {
     guard let call = names[Int(report.call)] else { return nil }
     let name = URL(fileURLWithPath: file).lastPathComponent
     if let dot = name.lastIndex(of: ".") { return "\(call) \(name[dot...])" }
-    return "\(call) \(["lock", "folder", "manifest"].contains(name) ? name : "names")"
+    return "\(call) \(["lock", "folder", "manifest", "epochs"].contains(name) ? name : "names")"
   }
 }

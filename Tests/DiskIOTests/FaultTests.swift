@@ -101,9 +101,10 @@ struct FaultTests {
         [
           "open .log", "open .index", "write .log", "sync .log", "write .index", "sync .index", "write .timeindex",
           "write .new", "sync .new", "rename .new", "sync names", "truncate .log", "remove .log", "read .log",
+          "open epochs", "write epochs", "sync epochs",
         ]
       case .full: ["open .log", "write .log", "sync .log", "write .index", "write .new", "sync .new", "rename .new"]
-      case .torn, .interrupted, .short: ["write .log", "write .index", "write .new"]
+      case .torn, .interrupted, .short: ["write .log", "write .index", "write .new", "write epochs"]
       case .tooManyFiles: ["open .log"]
       case .held, .none: []
       }

@@ -54,10 +54,10 @@ struct RotTests {
   private func flip(_ bench: Workbench, _ random: inout Seeded) throws -> (path: String, position: Int) {
     let files = try files(bench)
     // Each kind of file is equally likely, regardless of size.
-    let suffix = [".log", ".index", ".timeindex", "/manifest"][random.next(4)]
+    let suffix = [".log", ".index", ".timeindex", "/manifest", "/epochs"][random.next(5)]
     let kind = files.filter { $0.path.hasSuffix(suffix) }
     let file = kind[random.next(kind.count)]
-    let position = random.next(file.size)
+    let position = random.next(suffix == "/epochs" ? 512 : file.size)
     try flip(file.path, position, bit: random.next(8))
     return (file.path, position)
   }

@@ -33,7 +33,7 @@ final class Story {
   func run() async throws {
     for round in 0..<4 {
       try await log.get { $0.passesCache = round % 2 == 1 }
-      await append([300, 40, 9000])
+      await append([300, 40, 9000], inNewEpoch: round == 2)
       if round % 2 == 1 { await append([90_000]) }
       if round % 2 == 1 { await deleteRecords() }
       if round == 2 { await cut() }
@@ -71,19 +71,20 @@ final class Story {
   }
 
   /// Appends batches of these sizes in one tick.
-  func append(_ sizes: [Int], sync: SyncDemand = .immediately) async {
+  func append(_ sizes: [Int], inNewEpoch: Bool = false, sync: SyncDemand = .immediately) async {
     do {
       let batches = try sizes.map { size in
         written += 1
         return try batch(2, bytes: size, timestamp: 1_700_000_000_000 + Int64(written) * 1000)
       }
-      let outcomes = await log.appendEach(batches, sync: sync)
+      let epoch = try await log.get { $0.epochs.latest?.rawValue ?? 0 } + (inNewEpoch ? 1 : 0)
+      let outcomes = await log.appendEach(batches, epoch: epoch, sync: sync)
       for (content, outcome) in zip(batches, outcomes) {
         let offset = outcome.place?.baseOffset.rawValue
-        if let offset { attempts[offset, default: []].append(stamped(content, offset)) }
+        if let offset { attempts[offset, default: []].append(stamped(content, offset, epoch: epoch)) }
         switch outcome.result {
         case .failure(let failure): failures.append(failure)
-        case .success: if let offset, sync != .never { acknowledged[offset] = stamped(content, offset) }
+        case .success: if let offset, sync != .never { acknowledged[offset] = stamped(content, offset, epoch: epoch) }
         }
       }
     } catch { Issue.record("\(error)") }
@@ -179,7 +180,7 @@ extension TestLog {
   }
 
   /// Appends all batches in one tick, and waits for the outcome of each.
-  func appendEach(_ batches: [[UInt8]], sync: SyncDemand) async -> [Outcome] {
+  func appendEach(_ batches: [[UInt8]], epoch: Int32 = 0, sync: SyncDemand) async -> [Outcome] {
     await withCheckedContinuation { continuation in
       bound.execute { log in
         nonisolated(unsafe) var outcomes: [Outcome?] = Array(repeating: nil, count: batches.count)
@@ -193,7 +194,7 @@ extension TestLog {
         for (index, batch) in batches.enumerated() {
           do throws(LogFailure) {
             places[index] = try log.append(
-              ByteSlice(batch), leaderEpoch: .zero, sync: sync, now: wallClock()
+              ByteSlice(batch), leaderEpoch: LeaderEpoch(epoch), sync: sync, now: wallClock()
             ) { settle(index, $0) }
           } catch { settle(index, .failure(error)) }
         }

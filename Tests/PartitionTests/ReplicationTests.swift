@@ -57,34 +57,6 @@ struct LeaderTests {
     }
   }
 
-  @Test("a last batch with the right epoch and another checksum is cut off, and does not count as held")
-  func otherLastBatch() throws {
-    var bench = try Bench(["min.insync.replicas": "1"])
-    _ = bench.lead(isr: [1, 2], replicas: 2)
-    _ = try bench.produce(1, [4, 6])
-    _ = bench.sync()
-    #expect(
-      bench.asks(2, end: 10, lastEpoch: 5, held: 10, mismatch: .replaced(from: Offset(4))).followerAnswers
-        == [.diverged(epoch: LeaderEpoch(5), endOffset: Offset(4), acknowledged: .zero)])
-    #expect(bench.partition.highWatermark == .zero)
-  }
-
-  @Test(
-    "a last batch that compaction keeps from being compared is cut off, unless its replica may be elected",
-    arguments: [(3, 4, true), (3, 10, false), (2, 4, false)] as [(Int32, Int64, Bool)])
-  func rewrittenLastBatch(follower: Int32, end: Int64, isCut: Bool) throws {
-    var bench = try Bench()
-    _ = bench.lead(isr: [1, 2], replicas: 3)
-    _ = try bench.produce(1, [4, 6])
-    _ = bench.sync()
-    _ = bench.holds(2, 10)
-    let expected: FollowerAnswer =
-      isCut
-      ? .diverged(epoch: LeaderEpoch(5), endOffset: Offset(end - 1), acknowledged: .zero)
-      : .agreed(highWatermark: Offset(10), logStartOffset: .zero)
-    #expect(bench.asks(follower, end: end, lastEpoch: 5, held: end, mismatch: .rewritten).followerAnswers == [expected])
-  }
-
   @Test("a log with a leader epoch that nobody has led in is damaged, whatever its role would be", arguments: [1, 2])
   func epochFromNowhere(leader: Int32) throws {
     var bench = try Bench()

@@ -34,23 +34,6 @@ struct DamageTests {
     #expect(try host.read(from: Offset(0), bytesMax: 1 << 20)?.bytes == Array(batches.dropLast().joined()))
   }
 
-  @Test("batches that were recovered stay in doubt over restarts, until the log is appended to")
-  func doubt() throws {
-    let (host, _) = try killed()
-    func restart() throws {
-      host.ask { log, effects in log.close(into: &effects) }
-      try host.perform()
-      #expect(try host.reopen().wasClean)
-    }
-    try host.reopen()
-    #expect(host.log.isEndInDoubt)
-    try restart()
-    #expect(host.log.isEndInDoubt)
-    try host.append(batch())
-    try restart()
-    #expect(!host.log.isEndInDoubt)
-  }
-
   @Test("noise behind the last batch is cut off")
   func noise() throws {
     let (host, batches) = try killed()
@@ -343,8 +326,8 @@ struct DamageTests {
     #expect(throws: LogFailure.wrongFolder("the folder of \(other) holds the log of \(SimulatedHost.partition)")) {
       try recovery.perform(on: host.disk)
     }
-    host.disk.files["manifest"]!.current = SealedFile.seal(kind: 0x4e57_4c4d, version: 7, body: manifest)
-    #expect(opening(host).contains("version 7"))
+    host.disk.files["manifest"]!.current = SealedFile.seal(kind: 0x4e57_4c4d, version: 8, body: manifest)
+    #expect(opening(host).contains("version 8"))
     host.disk.files["manifest"] = nil
     #expect(opening(host).contains("missing"))
   }
@@ -418,7 +401,9 @@ struct DamageTests {
 
   @Test("only a log's own file names are taken for its files")
   func fileNames() {
-    for file in LogFile.segment(SegmentID(Offset(1234))) + [.manifest] { #expect(LogFile(name: file.name) == file) }
+    for file in LogFile.segment(SegmentID(Offset(1234))) + [.manifest, .epochs] {
+      #expect(LogFile(name: file.name) == file)
+    }
     #expect(LogFile.records(SegmentID(Offset(1234))).name == "00000000000000001234.log")
     for name in ["", ".log", "1.log", "00000000000000001234.log.deleted", "0000000000000000123a.log", "manifest.new"] {
       #expect(LogFile(name: name) == nil)

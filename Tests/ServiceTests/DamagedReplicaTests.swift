@@ -101,8 +101,8 @@ extension BrokerReplicationTests {
     }
   }
 
-  @Test("an only replica that contradicts itself serves nobody, and says why")
-  func changedEpochOfAll() async throws {
+  @Test("an only replica that contradicts itself serves nobody, and says why", arguments: [false, true])
+  func changedEpochOfAll(areEpochsLost: Bool) async throws {
     try await LocalCluster.with(.init(brokers: 1)) { cluster in
       try await cluster.createTopic("t", partitions: 1)
       let place = try await place(cluster, 0)
@@ -111,11 +111,13 @@ extension BrokerReplicationTests {
       try await produce(cluster, 0, 5..<10)
       await cluster.stop(.broker(1))
       try await cluster.changeLastEpoch(of: place, on: .broker(1), behind: manifest)
+      if areEpochsLost { try await cluster.loseEpochs(of: place, on: .broker(1)) }
+      let reason = areEpochsLost ? "has records of leader epoch" : "but was written in"
       try await cluster.start(.broker(1))
       let channel = try await cluster.channel(.broker(1))
       try await until("the broker says what is wrong") {
         let logs = try await channel.unary(API.Broker.describeLogs, API.DescribeLogsRequest(), options: options()).logs
-        return logs.contains { $0.topic == "t" && $0.error?.message.contains("has records of leader epoch") == true }
+        return logs.contains { $0.topic == "t" && $0.error?.message.contains(reason) == true }
       }
       try await until("nobody leads") { try await state(cluster, 0).leader == nil }
       await #expect(throws: Status.self) { try await values(cluster, 0, through: .broker(1), within: 2) }

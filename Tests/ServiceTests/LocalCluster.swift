@@ -251,6 +251,11 @@ actor LocalCluster {
     try flipBit(of: place, on: id, at: start + 15)
   }
 
+  /// Leaves a replica with an unreadable file of epochs.
+  func loseEpochs(of place: Model.TopicPartition, on id: NodeID) throws {
+    try Data().write(to: URL(fileURLWithPath: "\(folder.path)/\(id)/\(place)/epochs"))
+  }
+
   /// Removes a replica's folder from a broker's disk.
   func removeReplica(of place: Model.TopicPartition, on id: NodeID) throws {
     try FileManager.default.removeItem(atPath: "\(folder.path)/\(id)/\(place)")

@@ -263,7 +263,7 @@ def test_a_flipped_bit_is_found_and_mended_from_the_others(cluster, is_leader):
 
 def disguise_a_lost_batch(cluster, writer, partition):
     """Leaves broker 2 dead and cut off. Its last batch was never replicated, but has the leader epoch of the one that has
-    replaced it, whose key is `successor`. Returns its segment and offset."""
+    replaced it, whose key is `successor`. Returns its offset."""
     cluster.cut(every_pair("broker-2", BROKERS))
     # Too large for the journal, which would restore the bit.
     records = [types.Record(key=b"lost", value=b"lost" * 20_000)]
@@ -278,17 +278,17 @@ def disguise_a_lost_batch(cluster, writer, partition):
     with open(segment, "r+b") as file:
         file.seek(position + 12)
         file.write(cluster.partitions(TOPIC)[partition].leader_epoch.to_bytes(4, "big"))
-    return segment, lost.base_offset
+    return lost.base_offset
 
 
 @pytest.mark.parametrize("is_restarted_alone", [False, True], ids=["at once", "after another restart"])
 def test_a_flipped_epoch_does_not_make_a_lost_batch_pass_for_its_successor(cluster, is_restarted_alone):
     writer = cluster.prepare()
     partition = cluster.leaders().index(2)
-    segment, _ = disguise_a_lost_batch(cluster, writer, partition)
+    disguise_a_lost_batch(cluster, writer, partition)
     if is_restarted_alone:
         cluster.start("broker-2")
-        until("its recovery", lambda: f'{segment.parent.name}","scanned"' in cluster.log("broker-2").read_text())
+        until("its finding, without a leader", lambda: "but was written in" in cluster.log("broker-2").read_text())
         cluster.terminate("broker-2")
         until("its end", lambda: cluster.has_ended("broker-2"))
     cluster.join(every_pair("broker-2", BROKERS))
@@ -301,7 +301,7 @@ def test_a_flipped_epoch_does_not_make_a_lost_batch_pass_for_its_successor(clust
 def test_a_lost_batch_does_not_pass_for_a_successor_that_compaction_has_passed(cluster, is_removed):
     writer = cluster.prepare(**{"cleanup.policy": "compact", "min.cleanable.dirty.ratio": "0.01"})
     partition = cluster.leaders().index(2)
-    _, offset = disguise_a_lost_batch(cluster, writer, partition)
+    offset = disguise_a_lost_batch(cluster, writer, partition)
     for _ in range(3):
         writer.write(partition, size=60_000, key=b"successor" if is_removed else b"other")
     leader = cluster.broker(f"broker-{cluster.leaders()[partition]}")

@@ -5,9 +5,9 @@ internal import SegmentedLog
 extension Partition {
   /// Compares the follower's log with this one, using the leader epoch of its last batch.
   mutating func followerAsked(
-    _ position: ReplicaPosition, _ mismatch: BatchMismatch?, _ moment: Moment, into effects: inout [PartitionEffect]
+    _ position: ReplicaPosition, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    let answer = answer(to: position, mismatch, moment.history)
+    let answer = answer(to: position, moment.history)
     effects.append(.answerFollower(position, answer))
     guard case .leader(var leadership) = role else { return }
     switch answer {
@@ -31,8 +31,7 @@ extension Partition {
     if case .leader(let leadership) = role { leadership.leastHeld } else { nil }
   }
 
-  private func answer(to position: ReplicaPosition, _ mismatch: BatchMismatch?, _ history: LogHistory) -> FollowerAnswer
-  {
+  private func answer(to position: ReplicaPosition, _ history: LogHistory) -> FollowerAnswer {
     let epochs = history.epochs
     if let refusal = notLeader() ?? epochMismatch(position.leaderEpoch) { return .refused(refusal) }
     guard case .leader(let leadership) = role, leadership.replicas.contains(position.replica.broker) else {
@@ -68,15 +67,13 @@ extension Partition {
     guard own.epoch == lastEpoch, position.logEndOffset <= own.endOffset else {
       return .diverged(epoch: own.epoch, endOffset: own.endOffset, acknowledged: acknowledged)
     }
-    // No checksum covers the epoch that the follower's last batch claims. It may have begun only after that batch, or
-    // have put another one there.
+    // A damaged follower's last batch may claim an epoch that began only after it.
     if let earlier = epochs.epoch(at: position.logEndOffset - 1), earlier < lastEpoch,
       let own = epochs.end(of: earlier, logEndOffset: log.logEndOffset)
     {
       return .diverged(epoch: earlier, endOffset: own.endOffset, acknowledged: acknowledged)
     }
-    guard let end = truncation(of: position, for: mismatch) else { return agreed }
-    return .diverged(epoch: lastEpoch, endOffset: end, acknowledged: acknowledged)
+    return agreed
   }
 
   /// Tells a follower to start over at this log's start, with the producers that its records will not reveal.

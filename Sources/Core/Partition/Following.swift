@@ -63,17 +63,12 @@ extension Partition {
   /// The end of the records that are durable by the topic's `flush` setting.
   public var held: Offset { configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset }
 
-  /// True if this replica follows, and `position` is its latest question, which has no answer yet.
-  public func awaitsAnswer(to position: ReplicaPosition) -> Bool {
-    if case .follower(let following) = role, case .asking(position, _) = following.stage { true } else { false }
-  }
-
   /// Handles the leader's answer, ignoring all but the answer to the latest question. A late one may refer to a log
   /// that has since been truncated and now holds acknowledged records.
   mutating func leaderAnswered(
     _ position: ReplicaPosition, _ answer: FollowerAnswer, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    guard awaitsAnswer(to: position), case .follower(var following) = role else { return }
+    guard case .follower(var following) = role, case .asking(position, _) = following.stage else { return }
     switch answer {
     case .agreed(let highWatermark, let logStart):
       following.stage = .copying

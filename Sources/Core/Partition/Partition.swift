@@ -91,7 +91,7 @@ public struct Partition: Sendable {
     case .logCut(let ends): logCut(ends, moment, into: &effects)
     case .cutPutOff(let ends): cutPutOff(ends, moment, into: &effects)
     case .logFailed(let refusal): logFailed(refusal, into: &effects)
-    case .followerAsked(let position, let mismatch): followerAsked(position, mismatch, moment, into: &effects)
+    case .followerAsked(let position): followerAsked(position, moment, into: &effects)
     case .followerHolds(let replica, let epoch, let held, let start):
       followerHolds(replica, epoch, held, from: start, moment, into: &effects)
     case .inSyncSetDecided(let leaderEpoch, let epoch, let isr):

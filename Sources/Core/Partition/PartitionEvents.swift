@@ -100,9 +100,8 @@ public enum PartitionEvent: Hashable, Sendable {
   case cutPutOff(LogEnds)
   /// The log can no longer be written.
   case logFailed(Refusal)
-  /// A follower reports its position and asks whether the logs agree. `mismatch` is set if its last batch has been
-  /// compared with this log's, and their checksums differ.
-  case followerAsked(ReplicaPosition, mismatch: BatchMismatch? = nil)
+  /// A follower reports its position and asks whether the logs agree.
+  case followerAsked(ReplicaPosition)
   /// A follower whose log agrees reports that it holds everything before `held`. Its log starts at or after `logStart`,
   /// even after a power failure.
   case followerHolds(InSyncSet.Member, leaderEpoch: LeaderEpoch, held: Offset, logStart: Offset = .zero)

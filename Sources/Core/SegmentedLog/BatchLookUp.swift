@@ -1,5 +1,5 @@
 public import Model
-public import RecordBatch
+internal import RecordBatch
 
 /// A lookup on disk of whole batches from an offset on, for when their positions are not in memory.
 ///
@@ -97,14 +97,6 @@ public struct BatchLookUp: Hashable, Sendable {
     let found = FoundBatches(
       start: start, sizeInBytes: place.position - start.position, nextOffset: place.offset, version: version)
     return Answer(batches: found, isIndexWrong: isIndexWrong)
-  }
-
-  /// Like `perform`, but returns the header of the first batch.
-  public func firstHeader(on storage: some LogStorage) throws(LogFailure) -> RecordBatchHeader? {
-    guard var place = try perform(on: storage).batches?.start else { return nil }
-    var scanner = SegmentScanner(
-      storage: storage, segment: segment.id, end: segment.end.position, windowBytes: Self.locatingBytes)
-    return try skipToFirst(from: &place, with: &scanner)
   }
 
   /// Reads the batches into `memory`, as far as they fit and are intact, so that they need not be read again.

@@ -1,4 +1,5 @@
 public import Model
+internal import RecordBatch
 
 /// The offset at which each leader epoch started in a log. Followers use it to find where to truncate.
 ///
@@ -69,6 +70,27 @@ public struct LeaderEpochHistory: Hashable, Sendable {
   /// The epoch in which `offset` was written; nil if it is before the first known epoch.
   public func epoch(at offset: Offset) -> LeaderEpoch? {
     entries.last { $0.startOffset <= offset }?.epoch
+  }
+}
+
+extension LeaderEpochHistory {
+  /// Encodes all entries, or the `newest` ones.
+  func append(newest count: Int = .max, to body: inout [UInt8]) {
+    body.appendBigEndian(UInt32(min(count, entries.count)))
+    for entry in entries.suffix(count) {
+      body.appendBigEndian(entry.epoch.rawValue)
+      body.appendBigEndian(entry.startOffset.rawValue)
+    }
+  }
+
+  init(from reader: inout BodyReader) throws(LogFailure) {
+    var entries: [Entry] = []
+    for _ in 0..<(try reader.count(bytesEach: 12)) {
+      let epoch = LeaderEpoch(try reader.number(Int32.self))
+      entries.append(Entry(epoch: epoch, startOffset: Offset(try reader.number(Int64.self))))
+    }
+    guard let history = Self(entries: entries) else { throw reader.fault("its epochs do not grow") }
+    self = history
   }
 }
 

@@ -42,6 +42,8 @@ public enum LogEffect: Hashable, Sendable {
   case replaceManifest(Checkpoint, bytes: [UInt8])
   /// Replace a whole index file in the same way.
   case replaceIndex(LogFile, bytes: [UInt8])
+  /// Overwrite the start of the file of epochs, or create it, and sync it and the folder. What follows `bytes` is ignored.
+  case writeEpochs(bytes: [UInt8])
   /// Truncate a file to this size and sync it.
   case truncate(LogFile, sizeInBytes: Int)
   /// Remove the files of segments that the manifest no longer names. Readers that have them open can continue.

@@ -104,6 +104,7 @@ extension SegmentedLog {
     recent.truncate(to: end.offset)
     seenFrom = min(seenFrom, end.offset)
     epochs.truncate(to: end.offset)
+    if epochFile == .current { epochFile = .outdated }
     producers = producers.before(end.offset)
     highWatermark = min(highWatermark, end.offset)
     let newest = end.position == 0 ? nil : point.newest

@@ -54,6 +54,8 @@ public enum LogFile: Hashable, Sendable, CustomStringConvertible {
   case timeIndex(SegmentID)
   /// The description of the log at its last checkpoint.
   case manifest
+  /// The newest leader epochs, also those behind the checkpoint.
+  case epochs
 
   /// The file's name within the folder.
   public var name: String {
@@ -62,13 +64,14 @@ public enum LogFile: Hashable, Sendable, CustomStringConvertible {
     case .offsetIndex(let segment): "\(segment).index"
     case .timeIndex(let segment): "\(segment).timeindex"
     case .manifest: "manifest"
+    case .epochs: "epochs"
     }
   }
 
   /// Parses a file name; nil if it is not a log's file.
   public init?(name: String) {
-    if name == "manifest" {
-      self = .manifest
+    if let file = [Self.manifest, .epochs].first(where: { $0.name == name }) {
+      self = file
       return
     }
     let parts = name.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
@@ -84,11 +87,11 @@ public enum LogFile: Hashable, Sendable, CustomStringConvertible {
   /// The three files of a segment.
   public static func segment(_ id: SegmentID) -> [LogFile] { [.records(id), .offsetIndex(id), .timeIndex(id)] }
 
-  /// The segment the file belongs to; nil for the manifest.
+  /// The segment the file belongs to; nil for those of the whole log.
   public var segment: SegmentID? {
     switch self {
     case .records(let id), .offsetIndex(let id), .timeIndex(let id): id
-    case .manifest: nil
+    case .manifest, .epochs: nil
     }
   }
 

@@ -35,8 +35,6 @@ public struct Manifest: Hashable, Sendable {
   public var checkpointOffset: Offset
   /// True if the log was closed cleanly at this checkpoint.
   public var isClean: Bool
-  /// See `SegmentedLog.isEndInDoubt`.
-  public var isEndInDoubt: Bool
   /// All segments, oldest first; at least one.
   public var segments: [Segment]
   /// The leader epochs up to the checkpoint.
@@ -45,11 +43,11 @@ public struct Manifest: Hashable, Sendable {
   public var producers: ProducerStates
   /// How far the log has been compacted. Since version 3, like the compaction numbers in segment IDs.
   public var cleaned: CleanedState
+  /// True if no epoch begins behind the checkpoint without an `EpochFile`. Since version 7.
+  private(set) var keepsEpochFile = true
 
   static let kind: UInt32 = 0x4e57_4c4d
-  static let version: UInt16 = 6
-  /// The bits of one byte. A program that knows only the first takes any other value for a log that was not closed.
-  private static let (cleanFlag, doubtFlag): (UInt8, UInt8) = (1, 2)
+  static let version: UInt16 = 7
   /// Larger files are rejected. With the maximum number of producers and batches, a manifest takes 150 MB.
   static let bytesMax = 256 << 20
 
@@ -60,7 +58,7 @@ public struct Manifest: Hashable, Sendable {
     body.appendBigEndian(partition.partition.rawValue)
     body.appendBigEndian(logStartOffset.rawValue)
     body.appendBigEndian(checkpointOffset.rawValue)
-    body.append((isClean ? Self.cleanFlag : 0) | (isEndInDoubt ? Self.doubtFlag : 0))
+    body.append(isClean ? 1 : 0)
     body.appendBigEndian(UInt32(segments.count))
     for segment in segments {
       body.appendBigEndian(segment.base.rawValue)
@@ -77,11 +75,7 @@ public struct Manifest: Hashable, Sendable {
       body.appendBigEndian(segment.checksums?.offsetIndex ?? 0)
       body.appendBigEndian(segment.checksums?.timeIndex ?? 0)
     }
-    body.appendBigEndian(UInt32(epochs.entries.count))
-    for entry in epochs.entries {
-      body.appendBigEndian(entry.epoch.rawValue)
-      body.appendBigEndian(entry.startOffset.rawValue)
-    }
+    epochs.append(to: &body)
     producers.append(to: &body)
     cleaned.append(to: &body)
     return SealedFile.sealTwice(kind: Self.kind, version: Self.version, body: body)
@@ -96,36 +90,29 @@ public struct Manifest: Hashable, Sendable {
     partition = TopicPartition(topic: topic, partition: PartitionIndex(try reader.number(Int32.self)))
     logStartOffset = Offset(try reader.number(Int64.self))
     checkpointOffset = Offset(try reader.number(Int64.self))
-    let flags = try reader.number(UInt8.self)
-    (isClean, isEndInDoubt) = (flags & Self.cleanFlag != 0, flags & Self.doubtFlag != 0)
+    // Version 6 has used a second bit.
+    isClean = try reader.number(UInt8.self) & 1 == 1
+    keepsEpochFile = version >= 7
     let segmentsCount = try reader.count(bytesEach: 45)
     segments = []
     for _ in 0..<segmentsCount { segments.append(try Segment(from: &reader, version: version)) }
-    let epochsCount = try reader.count(bytesEach: 12)
-    var entries: [LeaderEpochHistory.Entry] = []
-    for _ in 0..<epochsCount {
-      let epoch = LeaderEpoch(try reader.number(Int32.self))
-      entries.append(.init(epoch: epoch, startOffset: Offset(try reader.number(Int64.self))))
-    }
+    epochs = try LeaderEpochHistory(from: &reader)
     producers =
       version >= 2
       ? try ProducerStates(from: &reader, version: version, endOffset: checkpointOffset) : ProducerStates()
     cleaned = version >= 3 ? try CleanedState(from: &reader, version: version) : CleanedState(start: logStartOffset)
     try reader.finish()
-    guard let epochs = LeaderEpochHistory(entries: entries) else { throw reader.fault("its epochs do not grow") }
-    self.epochs = epochs
     guard isPlausible else { throw reader.fault("its offsets do not fit together") }
   }
 
   init(
-    partition: TopicPartition, logStartOffset: Offset, checkpointOffset: Offset, isClean: Bool, isEndInDoubt: Bool,
+    partition: TopicPartition, logStartOffset: Offset, checkpointOffset: Offset, isClean: Bool,
     segments: [Segment], epochs: LeaderEpochHistory, producers: ProducerStates, cleaned: CleanedState
   ) {
     self.partition = partition
     self.logStartOffset = logStartOffset
     self.checkpointOffset = checkpointOffset
     self.isClean = isClean
-    self.isEndInDoubt = isEndInDoubt
     self.segments = segments
     self.epochs = epochs
     self.producers = producers

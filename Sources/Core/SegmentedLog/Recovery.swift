@@ -89,7 +89,7 @@ public struct Recovery: Sendable {
     let listed = Set(manifest.segments.map(\.id))
     let leftOver = Set(files.compactMap(\.segment)).subtracting(listed)
     if !leftOver.isEmpty { repairs.append(.removeSegments(leftOver.sorted())) }
-    return try scan(manifest, recordsSize: recordsSize, on: storage, repairs: repairs)
+    return try scan(manifest, files, recordsSize: recordsSize, on: storage, repairs: repairs)
   }
 
   /// A folder without a manifest is new, or left over from an interrupted creation. It must not contain any batches.
@@ -133,7 +133,7 @@ public struct Recovery: Sendable {
   }
 
   private func scan(
-    _ manifest: Manifest, recordsSize: Int, on storage: some LogStorage, repairs: [LogEffect]
+    _ manifest: Manifest, _ files: [LogFile], recordsSize: Int, on storage: some LogStorage, repairs: [LogEffect]
   ) throws(LogFailure) -> RecoveredLog {
     var repairs = repairs
     var manifest = manifest
@@ -154,6 +154,7 @@ public struct Recovery: Sendable {
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     // Leave truncating leftovers to the first write: many logs are opened at once, and most are not written to soon.
     log.mayHaveRemains = true
+    if files.contains(.epochs) { log.epochFile = .outdated }
     guard !isClean else {
       return RecoveredLog(
         log: log, repairs: repairs,
@@ -166,10 +167,9 @@ public struct Recovery: Sendable {
     if !areIndexesThere { log.restartIndex() }
     // The previous process may have had a failed sync, so only what is on the disk itself counts.
     try storage.readAnew(.records(id), from: start.position)
-    var tail = TailScan(log: log, start: start, now: time)
+    var tail = TailScan(log: log, start: start, epochs: try EpochFile.epochs(behind: manifest, on: storage), now: time)
     let finding = try tail.run(on: storage, recordsSize: recordsSize)
     log = tail.log
-    if log.logEndOffset > manifest.checkpointOffset { log.isEndInDoubt = true }
     let report = RecoveryReport(
       wasClean: false, scannedBytes: recordsSize - start.position, cutBytes: recordsSize - log.end.position,
       finding: finding)

@@ -182,12 +182,15 @@ extension SegmentedLog {
   }
 }
 
-/// Verifies the manifest file.
+/// Verifies the manifest and the file of epochs.
 public struct ManifestCheck: Hashable, Sendable {
   let partition: TopicPartition
 
-  /// Returns true if the file is a valid manifest of this log, and false if it is corrupt and must be rewritten.
+  /// Returns true if the files are intact and this log's, and false if they must be rewritten.
   public func perform(on storage: some LogStorage) throws(LogFailure) -> Bool {
+    if let bytes = try EpochFile.bytes(on: storage), EpochFile.decode(bytes) == nil || !SealedFile.isWhole(bytes) {
+      return false
+    }
     guard let size = try storage.size(of: .manifest), size <= Manifest.bytesMax else { return false }
     do {
       let bytes = try storage.bytes(.manifest, at: 0, count: size)
@@ -206,9 +209,10 @@ extension SegmentedLog {
   /// The job that verifies the manifest on disk.
   public var manifestCheck: ManifestCheck { ManifestCheck(partition: partition) }
 
-  /// Rewrites the manifest from memory, which has everything in it.
+  /// Rewrites the manifest and the file of epochs from memory, which has everything in them.
   public mutating func rewriteManifest(into effects: inout [LogEffect]) {
     guard state == .open else { return }
+    if epochFile != .absent { writeEpochFile(into: &effects) }
     writeCheckpoint(into: &effects)
   }
 }

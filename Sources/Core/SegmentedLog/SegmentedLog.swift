@@ -103,9 +103,7 @@ public struct SegmentedLog: Sendable {
   var mayHaveRemains = false
   /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed once one has been written.
   var isRemovalPutOff = false
-  /// True if the last batches were recovered after a crash, when no checksum covered their leader epochs. Lasts over
-  /// restarts, until the log is appended to, or its owner resets it because another replica has the same batches.
-  public var isEndInDoubt: Bool
+  var epochFile = EpochFile.State.absent
 
   /// The number of pending index bytes at which they are written to the files.
   static let indexBytesPendingMax = 4096
@@ -119,7 +117,6 @@ public struct SegmentedLog: Sendable {
     producers = manifest.producers
     highWatermark = manifest.logStartOffset
     cleaned = manifest.cleaned
-    isEndInDoubt = manifest.isEndInDoubt
     segments = manifest.segments.map {
       Segment(
         id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,
@@ -152,7 +149,7 @@ public struct SegmentedLog: Sendable {
       checksums: SegmentChecksums())
     let manifest = Manifest(
       partition: partition, logStartOffset: logStartOffset, checkpointOffset: logStartOffset, isClean: true,
-      isEndInDoubt: false, segments: [segment], epochs: LeaderEpochHistory(), producers: ProducerStates(),
+      segments: [segment], epochs: LeaderEpochHistory(), producers: ProducerStates(),
       cleaned: CleanedState(start: logStartOffset))
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     effects.append(.createSegment(segment.id))
@@ -201,9 +198,8 @@ public struct SegmentedLog: Sendable {
     precondition(state == .open, "append to a log that is not open")
     cutRemains(into: &effects)
     if mustRoll(before: batch, now: now) { roll(now: now, into: &effects) }
-    isEndInDoubt = false
+    enter(leaderEpoch, into: &effects)
     let place = end
-    epochs.append(leaderEpoch, at: place.offset)
     producers.note(batch, at: place.offset, acknowledgedEnd: highWatermark, now: now)
     end.offset = place.offset + Int64(batch.lastOffsetDelta) + 1
     end.position += batch.sizeInBytes
@@ -328,7 +324,6 @@ public struct SegmentedLog: Sendable {
     startRequested = logStartOffset
     let manifest = Manifest(
       partition: partition, logStartOffset: logStartOffset, checkpointOffset: end.offset, isClean: isClean,
-      isEndInDoubt: isEndInDoubt,
       segments: segments.map {
         Manifest.Segment(
           id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,

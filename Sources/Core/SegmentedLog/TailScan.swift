@@ -8,6 +8,8 @@ struct TailScan {
   let start: LogPosition
   /// Everything before this position was durable, so any fault there is damage.
   let checkpoint: LogPosition
+  /// The epochs in which the batches behind the checkpoint were written, as far as they are known.
+  let epochs: LeaderEpochHistory
   /// The current time.
   let openedAt: Timestamp
 
@@ -17,9 +19,10 @@ struct TailScan {
   private static let sectorBytes = 512
 
   /// Creates a scan from `start` on; the checkpoint is the end of `log`.
-  init(log: SegmentedLog, start: LogPosition, now: Timestamp) {
+  init(log: SegmentedLog, start: LogPosition, epochs: LeaderEpochHistory, now: Timestamp) {
     self.log = log
     self.start = start
+    self.epochs = epochs
     checkpoint = log.end
     openedAt = now
   }
@@ -61,17 +64,16 @@ struct TailScan {
         + "\(checkpoint.offset) at byte \(checkpoint.position)")
   }
 
-  /// Throws if an intact batch has an impossible leader epoch, which its checksum does not cover.
+  /// Throws if an intact batch has a wrong leader epoch, which its checksum does not cover.
   private func refuseOtherEpoch(_ header: RecordBatchHeader, at place: LogPosition) throws(LogFailure) {
-    let isKnown = place.position < checkpoint.position
-    let known = isKnown ? log.epochs.epoch(at: place.offset) : log.epochs.latest
+    let isBehind = place.position >= checkpoint.position
     let finding: String
-    switch (header.leaderEpoch, known) {
-    case (nil, _): finding = "the record batch with offset \(place.offset) has no leader epoch"
-    case (let epoch?, let known?) where isKnown && epoch != known:
+    switch (header.leaderEpoch, (isBehind ? epochs : log.epochs).epoch(at: place.offset), log.epochs.latest) {
+    case (nil, _, _): finding = "the record batch with offset \(place.offset) has no leader epoch"
+    case (let epoch?, _, let latest?) where isBehind && epoch < latest:
+      finding = "the record batch with offset \(place.offset) names leader epoch \(epoch), but follows one of \(latest)"
+    case (let epoch?, let known?, _) where epoch != known:
       finding = "the record batch with offset \(place.offset) names leader epoch \(epoch), but was written in \(known)"
-    case (let epoch?, let known?) where epoch < known:
-      finding = "the record batch with offset \(place.offset) names leader epoch \(epoch), but follows one of \(known)"
     default: return
     }
     throw .damaged(file: LogFile.records(place.segment).name, position: place.position, finding: finding)

@@ -198,6 +198,9 @@ struct PartitionFiles: LogStorage, Sendable {
     try open(file, flags: O_CREAT | O_TRUNC)
   }
 
+  /// Opens the file, which is created empty if it is missing.
+  func openOrCreate(_ file: LogFile) throws(LogFailure) -> FileReference { try open(file, flags: O_CREAT) }
+
   private func open(_ file: LogFile, flags: Int32, isPastCache: Bool = false) throws(LogFailure) -> FileReference {
     let removals = flags & O_CREAT == 0 ? cache.removals : nil
     let descriptor: Int32

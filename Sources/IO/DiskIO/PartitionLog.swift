@@ -273,12 +273,6 @@ public final class PartitionLog {
   /// Notes that everything before `offset` has been acknowledged and will not be truncated.
   public func acknowledged(before offset: Offset) { log.highWatermark = offset }
 
-  /// See `SegmentedLog.isEndInDoubt`.
-  public var isEndInDoubt: Bool {
-    get { log.isEndInDoubt }
-    set { log.isEndInDoubt = newValue }
-  }
-
   /// Forgets producers that have not written since `time`.
   public func forgetProducers(before time: Timestamp) { log.forgetProducers(before: time) }
 

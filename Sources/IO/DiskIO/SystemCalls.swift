@@ -234,15 +234,17 @@ enum SystemCalls {
     let descriptor = try open(beside, flags: O_CREAT)
     defer { close(descriptor) }
     do {
-      // A block that is only partly overwritten would have to be read first.
-      let padding = lseek(descriptor, 0, SEEK_END) > 0 ? 4096 - bytes.count % 4096 : 0
-      try write(descriptor, bytes + repeatElement(0, count: padding), at: 0, file: beside)
-      if padding > 0 { try cut(descriptor, to: bytes.count, file: beside) }
+      let isThere = lseek(descriptor, 0, SEEK_END) > 0
+      try write(descriptor, isThere ? wholeBlocks(bytes) : bytes, at: 0, file: beside)
+      if isThere { try cut(descriptor, to: bytes.count, file: beside) }
     } catch {
       unlink(beside)
       throw error
     }
   }
+
+  /// `bytes` with zeros up to the end of a block. One that is only partly overwritten would have to be read first.
+  static func wholeBlocks(_ bytes: [UInt8]) -> [UInt8] { bytes + repeatElement(0, count: -bytes.count & 4095) }
 
   /// Renames the file written by `writeBeside` to `name`, without syncing the folder.
   ///

@@ -251,6 +251,10 @@ public final class SimulatedDisk: LogStorage {
       return .checkpointed(checkpoint)
     case .replaceIndex(let file, let bytes):
       try replace(file.name, bytes)
+    case .writeEpochs(let bytes):
+      if size(of: .epochs) == nil { create(LogFile.epochs.name) }
+      try write(LogFile.epochs.name, at: 0, bytes)
+      try sync([.epochs])
     case .truncate(let file, let size):
       try truncate(file.name, to: size)
     case .giveReserve: break

@@ -329,7 +329,7 @@ extension LogFile {
   fileprivate var isIndex: Bool {
     switch self {
     case .offsetIndex, .timeIndex: true
-    case .records, .manifest: false
+    case .records, .manifest, .epochs: false
     }
   }
 }

@@ -21,7 +21,7 @@ func describe(_ event: PartitionEvent) -> String {
   case .logCut(let ends): return "the log was cut: \(describe(ends))"
   case .cutPutOff(let ends): return "the cut was put off: \(describe(ends))"
   case .logFailed(let refusal): return "the log failed: \(refusal.message)"
-  case .followerAsked(let position, _): return "asked by \(describe(position))"
+  case .followerAsked(let position): return "asked by \(describe(position))"
   case .deletionReceived(let request, let offset): return "delete \(request): before \(offset.map { "\($0)" } ?? "all")"
   case .followerHolds(let member, let epoch, let held, let start):
     return "follower \(member.broker) (process \(member.epoch)) holds \(start)..<\(held) in epoch \(epoch)"

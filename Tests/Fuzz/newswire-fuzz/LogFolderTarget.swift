@@ -15,11 +15,14 @@ private struct Shape: OptionSet {
   static let noManifest = Shape(rawValue: 4)
   /// Leaves out the index files.
   static let noIndexes = Shape(rawValue: 8)
+  /// Leaves out the file of epochs.
+  static let noEpochs = Shape(rawValue: 16)
 }
 
 private let configuration = LogConfiguration(segmentBytesMax: 4096, indexIntervalBytes: 200, checkpointBytes: 2048)
 
-/// Interprets bytes as a log's folder: the manifest's body, then records, offset index and time index of each segment.
+/// Interprets bytes as a log's folder: the manifest's body, then records, offset index and time index of each segment,
+/// then the body of the file of epochs.
 ///
 /// A folder that opens must open again unchanged, accept a batch, find all its records, and be truncatable anywhere.
 func fuzzLogFolder(_ bytes: UnsafeRawBufferPointer) {
@@ -56,6 +59,9 @@ private func folder(_ shape: Shape, _ input: Parts) -> (MemoryFolder, TopicParti
     guard !shape.contains(.noIndexes) else { continue }
     folder.files[.offsetIndex(base)] = indexes[0]
     folder.files[.timeIndex(base)] = indexes[1]
+  }
+  if !shape.contains(.noEpochs) {
+    folder.files[.epochs] = SealedFile.seal(kind: EpochFile.kind, version: EpochFile.version, body: parts.next())
   }
   let nowhere = TopicPartition(topic: UUID128(high: 0, low: 0), partition: PartitionIndex(0))
   return (folder, manifest?.partition ?? nowhere)
@@ -199,7 +205,9 @@ func logFolderSeeds() throws -> [[UInt8]] {
     let files = log.segments.flatMap { LogFile.segment($0.id).map { folder.files[$0] ?? [] } }
     let manifest = folder.files[.manifest] ?? []
     let body = Array(manifest.prefix(manifest.count / 2).dropFirst(SealedFile.headBytes))
-    let parts = Parts.joined([body] + files)
+    var epochs: [UInt8] = []
+    log.epochs.append(to: &epochs)
+    let parts = Parts.joined([body] + files + [epochs])
     seeds += [0, Shape.bareBatches.rawValue, Shape.noIndexes.rawValue].map { [UInt8($0)] + parts }
     seeds.append([0] + parts.dropLast(100))
   }

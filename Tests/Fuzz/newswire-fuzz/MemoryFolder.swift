@@ -39,6 +39,7 @@ struct MemoryFolder: LogStorage {
       return .checkpointed(checkpoint)
     case .replaceIndex(let file, let bytes): files[file] = bytes
     case .truncate(let file, let size): files[file] = Array((files[file] ?? []).prefix(size))
+    case .writeEpochs(let bytes): files[.epochs] = bytes
     case .giveReserve: break
     case .removeSegments(let bases): for base in bases { for file in LogFile.segment(base) { files[file] = nil } }
     }

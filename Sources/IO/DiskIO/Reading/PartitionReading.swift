@@ -1,6 +1,5 @@
 public import Bytes
 public import Model
-public import RecordBatch
 public import Runtime
 public import SegmentedLog
 
@@ -249,19 +248,6 @@ extension PartitionLog {
     } catch { completion(.failure(error)) }
   }
 
-  /// Finds the batch that contains `offset`, to compare it with another replica's. The result is nil if there is no
-  /// intact one.
-  public func batchHeader(containing offset: Offset, completion: @escaping (RecordBatchHeader?) -> Void) {
-    guard
-      case .lookUp(let search) = log.read(from: offset, bytesMax: 0, below: logEndOffset, deleted: true, checked: true)
-    else { return completion(nil) }
-    let layout = log.layout
-    lookInTurn(unless: nil, search.firstHeader) { [self] result in
-      guard case .failure = result, layout != log.layout else { return completion(try? result.get()) }
-      batchHeader(containing: offset, completion: completion)
-    }
-  }
-
   /// Finds the first record at or after `timestamp` and below `limit`; nil if there is none. Fails with `closed` if
   /// `givenUp` is set before its turn.
   public func offset(
@@ -347,14 +333,14 @@ extension PartitionLog {
     }
   }
 
-  /// Compares the manifest on disk with what was written, and rewrites it from memory if it differs. The result is true
-  /// if it was correct.
+  /// Verifies the manifest and the epochs on disk, and rewrites them from memory if they have rotted. The result is true
+  /// if they were intact.
   public func checkManifest(completion: @escaping (Result<Bool, LogFailure>) -> Void) {
     let check = log.manifestCheck
     look { (files) throws(LogFailure) in
       // Each new manifest is another file, so an open one may be outdated.
       files.forget(.manifest)
-      defer { files.forget(.manifest) }
+      defer { for file in [LogFile.manifest, .epochs] { files.forget(file) } }
       let reading = DiskReading(files: files, memory: AlignedMemory())
       if try check.perform(on: reading) { return true }
       // A checkpoint may have replaced the file between two steps.

@@ -27,6 +27,8 @@ struct WriterStop {
     case manifest(Checkpoint, [UInt8])
     /// Sync a file that has been truncated. After a start, the first write to every log begins with that.
     case cut(LogFile, FileReference)
+    /// Sync the file of epochs, and its name.
+    case epochs
   }
 
   let matter: Matter
@@ -39,7 +41,7 @@ struct WriterStop {
   var syncsCount: Int {
     switch matter {
     case .files: 3
-    case .manifest: 2
+    case .manifest, .epochs: 2
     case .cut: 1
     }
   }
@@ -48,7 +50,7 @@ struct WriterStop {
 /// Performs the effects of one log, in order, up to the first failure. Belongs to one thread at a time.
 ///
 /// Writes to the end of a segment are collected and written together. A plain sync is put off until the group ends. At
-/// a checkpoint or a truncation the writer pauses, so that those of many logs can be made durable together.
+/// a checkpoint, a truncation or a new epoch the writer pauses, so that those of many logs can be made durable together.
 final class LogWriter: @unchecked Sendable {
   let files: PartitionFiles
   /// The buffer for large writes that bypass the page cache; nil if writes should be cached.
@@ -64,6 +66,8 @@ final class LogWriter: @unchecked Sendable {
   private var unsynced: (segment: SegmentID, file: FileReference)?
   private var run: WriteRun?
   private var wantedSync: (through: LogPosition, generation: UInt32)?
+  /// True if the disk has been started on all writes so far.
+  private var isSyncBegun = false
   /// The operations after the stop.
   private var ahead: [DiskOperation] = []
   /// The operation at which the writer has paused.
@@ -196,6 +200,13 @@ final class LogWriter: @unchecked Sendable {
         try SystemCalls.syncData(reference, name: self.files.path(file))
         return nil
       }
+    case .epochs:
+      attempt(passed.generation) { () throws(LogFailure) in
+        defer { self.files.forget(.epochs) }
+        try SystemCalls.syncData(try self.files.open(.epochs), name: self.files.path(.epochs))
+        try SystemCalls.syncFolder(self.files.path)
+        return nil
+      }
     }
     goOn()
   }
@@ -250,7 +261,7 @@ final class LogWriter: @unchecked Sendable {
         try whole.get()
         return .checkpointed(checkpoint)
       }
-    case .cut: if case .failure(let failure) = whole { fail(failure, passed.generation) }
+    case .cut, .epochs: if case .failure(let failure) = whole { fail(failure, passed.generation) }
     }
     goOn()
   }
@@ -258,6 +269,7 @@ final class LogWriter: @unchecked Sendable {
   /// Hands all collected writes to the operating system.
   func finishWrites() {
     guard let run = run.take() else { return }
+    isSyncBegun = false
     var written = 0
     do {
       let file = try records(of: run.start.segment)
@@ -283,7 +295,8 @@ final class LogWriter: @unchecked Sendable {
 
   /// Starts writing back what `finishSync` will wait for, so that the disk works on several files at once.
   func beginSync() {
-    guard let (through, generation) = wantedSync, !isRefused(generation) else { return }
+    guard let (through, generation) = wantedSync, !isRefused(generation), !isSyncBegun else { return }
+    isSyncBegun = true
     do {
       try SystemCalls.beginSync(try records(of: through.segment), name: files.path(.records(through.segment)))
     } catch { fail(error, generation) }
@@ -378,6 +391,9 @@ final class LogWriter: @unchecked Sendable {
     case .replaceIndex(let file, let bytes):
       try SystemCalls.replace(file.name, in: files.path, with: bytes)
       files.forget(file)
+    case .writeEpochs(let bytes):
+      try overwrite(.epochs, with: bytes)
+      stopBefore(.epochs, operation.generation)
     case .truncate(let file, let size):
       if case .records(let segment) = file { try forget(segment) }
       stopBefore(.cut(file, try truncate(file, size)), operation.generation)
@@ -392,6 +408,13 @@ final class LogWriter: @unchecked Sendable {
   /// Keeps the journals from restoring old contents of the segment's file.
   private func forget(_ segment: SegmentID) throws(LogFailure) {
     try files.journals.forget(JournalPlace(partition: files.partition, segment: segment))
+  }
+
+  private func overwrite(_ file: LogFile, with bytes: [UInt8]) throws(LogFailure) {
+    defer { files.forget(file) }
+    try files.openOrCreate(file).withDescriptor { (descriptor) throws(LogFailure) in
+      try SystemCalls.write(descriptor, SystemCalls.wholeBlocks(bytes), at: 0, file: self.files.path(file))
+    }
   }
 
   private func truncate(_ file: LogFile, _ size: Int) throws(LogFailure) -> FileReference {

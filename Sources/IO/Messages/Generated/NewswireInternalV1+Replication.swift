@@ -55,10 +55,6 @@ extension NewswireInternalV1 {
     /// True if it asks whether the logs agree, and waits for the answer. If they do, batches follow from the end of its
     /// log. False if it only reports what it holds and grants more credit.
     public var asks: Bool = false
-    /// The CRC-32C in the batch's header.
-    ///
-    /// Nil if it is not there.
-    public var lastChecksum: UInt32? = nil
 
     /// The message with every field at its default.
     public init() {}
@@ -74,8 +70,7 @@ extension NewswireInternalV1 {
       logStartOffset: Int64 = 0,
       creditBytes: Int64 = 0,
       stop: Bool = false,
-      asks: Bool = false,
-      lastChecksum: UInt32? = nil
+      asks: Bool = false
     ) {
       self.topicID = topicID
       self.partition = partition
@@ -87,7 +82,6 @@ extension NewswireInternalV1 {
       self.creditBytes = creditBytes
       self.stop = stop
       self.asks = asks
-      self.lastChecksum = lastChecksum
     }
   }
 
@@ -243,7 +237,6 @@ extension NewswireInternalV1.ReplicaPosition: WireMessage {
     self.creditBytes = wire.pointee.credit_bytes
     self.stop = wire.pointee.stop != 0
     self.asks = wire.pointee.asks != 0
-    self.lastChecksum = wire.pointee.last_checksum_presence_case.rawValue == 11 ? .some(wire.pointee.last_checksum) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ReplicaPosition>, in arena: Arena) {
@@ -261,10 +254,6 @@ extension NewswireInternalV1.ReplicaPosition: WireMessage {
     wire.pointee.credit_bytes = self.creditBytes
     wire.pointee.stop = self.stop ? 1 : 0
     wire.pointee.asks = self.asks ? 1 : 0
-    if let value = self.lastChecksum {
-      wire.pointee.last_checksum_presence_case = .init(11)
-      wire.pointee.last_checksum = value
-    }
   }
 }
 

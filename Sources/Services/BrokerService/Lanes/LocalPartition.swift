@@ -49,7 +49,6 @@ final class LocalPartition {
   private var readAsFollower: Instant?
   /// True while it does not follow its leader, because its disk hangs.
   private var isSuspended = false
-  var lastBatch = LastBatch.unread
   private static let readersPatience = Duration.seconds(30)
   /// It is visited every turn for this many turns after an event, unless it is the only replica.
   private static let restlessTurns = 3
@@ -262,7 +261,7 @@ final class LocalPartition {
       readers?.callPaced(on: loop)
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
-    case .askLeader(let leader, let position): if !isSuspended { ask(leader, position) }
+    case .askLeader(let leader, let position): if !isSuspended { lane.replication.ask(leader, position, for: self) }
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
     case .syncLog: log.syncNow()
@@ -404,9 +403,7 @@ final class LocalPartition {
   // MARK: Followers and their leader
 
   /// Takes a follower's position. The answer goes out through the lane's replication.
-  func followerAsked(_ position: ReplicaPosition, mismatch: BatchMismatch? = nil) {
-    handle(.followerAsked(position, mismatch: mismatch))
-  }
+  func followerAsked(_ position: ReplicaPosition) { handle(.followerAsked(position)) }
 
   /// Notes that a follower holds everything from `logStart` up to `held`.
   func followerHolds(_ replica: InSyncSet.Member, _ epoch: LeaderEpoch, _ held: Offset, from logStart: Offset) {
@@ -424,7 +421,6 @@ final class LocalPartition {
 
   /// Takes the leader's answer to the position that this replica reported.
   func leaderAnswered(_ position: ReplicaPosition, _ answer: FollowerAnswer) {
-    judgeLastBatch(by: answer, to: position)
     handle(.leaderAnswered(to: position, answer))
   }
 
@@ -470,8 +466,6 @@ final class LocalPartition {
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
   private func logCut(_ result: Result<Void, LogFailure>) {
-    if case .success = result, lastBatch == .isBeingCut { log.isEndInDoubt = false }
-    lastBatch = .unread
     switch result {
     case .success: handle(.logCut(log.ends))
     case .failure(let failure) where failure.isPassing:

@@ -2,7 +2,6 @@ internal import ClusterMetadata
 internal import DiskIO
 internal import Model
 internal import Partition
-internal import RecordBatch
 internal import Runtime
 internal import Transport
 
@@ -52,14 +51,14 @@ final class LaneReplication: DeferredWork {
   // MARK: Replicas that follow
 
   /// Sends a replica's position to its leader, which will answer whether their logs agree.
-  func ask(_ leader: BrokerID, _ position: ReplicaPosition, lastChecksum: UInt32?, for partition: LocalPartition) {
+  func ask(_ leader: BrokerID, _ position: ReplicaPosition, for partition: LocalPartition) {
     guard !isClosed else { return }
     let place = partition.place
     if let before = leaders[place], before != leader { leave(before, place) }
     leaders[place] = leader
     let link = links[leader] ?? LeaderLink(to: leader, from: lane, settings)
     links[leader] = link
-    link.ask(position, lastChecksum: lastChecksum, for: partition)
+    link.ask(position, for: partition)
   }
 
   /// Tells the leader what a replica holds.
@@ -166,28 +165,12 @@ final class LaneReplication: DeferredWork {
   }
 
   private func asked(_ question: FollowerQuestion, about place: TopicPartition, _ feeder: FollowerFeeder) {
-    let partition = lane.replica(of: place)
-    let position = question.position
-    // A follower that could take over must not wait for a disk that hangs.
-    let mayWait = partition.map { !$0.isDiskHanging || $0.state.isDispensable(position) } ?? false
-    let checksum = mayWait ? question.lastChecksum : nil
-    // A follower repeats its question while the disk is being read for it.
-    guard checksum == nil || feeder.question(about: place) != question else { return }
     stop(place, feeder)
     feeder.asked(question, about: place)
     followers[place, default: []].append(feeder)
-    guard let partition else {
-      let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
-      return refused(place, position, refusal, feeder, nil)
-    }
-    // Only a leader's log cannot be cut while it is read.
-    guard let checksum, partition.state.leaderEpoch == position.leaderEpoch else {
-      return partition.followerAsked(position)
-    }
-    partition.log.batchHeader(containing: position.logEndOffset - 1) { [self] own in
-      guard feeder.question(about: place) == question, !isOvertaken(feeder, place) else { return }
-      partition.followerAsked(position, mismatch: own.flatMap { BatchMismatch($0, checksum: checksum) })
-    }
+    if let partition = lane.replica(of: place) { return partition.followerAsked(question.position) }
+    let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
+    refused(place, question.position, refusal, feeder, nil)
   }
 
   private func stop(_ place: TopicPartition, _ feeder: FollowerFeeder) {

@@ -69,7 +69,7 @@ final class LeaderLink: DeferredWork {
   // MARK: What the replicas say
 
   /// Sends the replica's position. Without a connection, nothing is sent: all replicas ask again once there is one.
-  func ask(_ position: ReplicaPosition, lastChecksum: UInt32?, for partition: LocalPartition) {
+  func ask(_ position: ReplicaPosition, for partition: LocalPartition) {
     let place = partition.place
     let follower = followers[place] ?? Follower(partition)
     follower.intake.asked(position)
@@ -80,7 +80,7 @@ final class LeaderLink: DeferredWork {
     }
     guard case .open = state else { return open() }
     tellings[place] = nil
-    say(position.wire(place, creditBytes: ReplicaIntake.creditBytes, lastChecksum: lastChecksum))
+    say(position.wire(place, creditBytes: ReplicaIntake.creditBytes))
   }
 
   func tell(_ epoch: LeaderEpoch, _ held: Offset, _ logStart: Offset, for place: TopicPartition) {

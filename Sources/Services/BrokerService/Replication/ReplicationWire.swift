@@ -10,8 +10,6 @@ internal import SegmentedLog
 /// A follower's question whether its log agrees with the leader's.
 struct FollowerQuestion: Equatable, Sendable {
   let position: ReplicaPosition
-  /// The checksum of its last batch, if that is to be compared too.
-  let lastChecksum: UInt32?
   /// How many bytes it will take if the logs agree.
   let creditBytes: Int
 }
@@ -48,9 +46,7 @@ struct FollowerWord: Sendable {
     if wire.stop {
       matter = .stops
     } else if wire.asks {
-      matter = .asks(
-        FollowerQuestion(
-          position: ReplicaPosition(wire, of: member), lastChecksum: wire.lastChecksum, creditBytes: creditBytes))
+      matter = .asks(FollowerQuestion(position: ReplicaPosition(wire, of: member), creditBytes: creditBytes))
     } else {
       matter = .tells(
         LeaderEpoch(wire.leaderEpoch), held: Offset(wire.heldOffset), logStart: Offset(wire.logStartOffset),
@@ -76,13 +72,11 @@ extension ReplicaPosition {
   }
 
   /// Encodes the position as a request to compare logs.
-  func wire(_ place: TopicPartition, creditBytes: Int = 0, lastChecksum: UInt32? = nil)
-    -> NewswireInternalV1.ReplicaPosition
-  {
+  func wire(_ place: TopicPartition, creditBytes: Int = 0) -> NewswireInternalV1.ReplicaPosition {
     NewswireInternalV1.ReplicaPosition(
       topicID: place.topic.bytes, partition: place.partition.rawValue, leaderEpoch: leaderEpoch.rawValue,
       logEndOffset: logEndOffset.rawValue, lastEpoch: lastEpoch?.rawValue, heldOffset: heldOffset.rawValue,
-      logStartOffset: logStartOffset.rawValue, creditBytes: Int64(creditBytes), asks: true, lastChecksum: lastChecksum)
+      logStartOffset: logStartOffset.rawValue, creditBytes: Int64(creditBytes), asks: true)
   }
 }
 

@@ -206,7 +206,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__replicate_request__desc
   (ProtobufCMessageInit) newswire__internal__v1__replicate_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__replica_position__field_descriptors[11] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__replica_position__field_descriptors[10] =
 {
   {
     "topic_id",
@@ -328,24 +328,11 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__replica_position__
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
-  {
-    "last_checksum",
-    11,
-    PROTOBUF_C_LABEL_NONE,
-    PROTOBUF_C_TYPE_FIXED32,
-    offsetof(Newswire__Internal__V1__ReplicaPosition, last_checksum_presence_case),
-    offsetof(Newswire__Internal__V1__ReplicaPosition, last_checksum),
-    NULL,
-    NULL,
-    0 | PROTOBUF_C_FIELD_FLAG_ONEOF,             /* flags */
-    0,NULL,NULL    /* reserved1,reserved2, etc */
-  },
 };
 static const unsigned newswire__internal__v1__replica_position__field_indices_by_name[] = {
   9,   /* field[9] = asks */
   7,   /* field[7] = credit_bytes */
   5,   /* field[5] = held_offset */
-  10,   /* field[10] = last_checksum */
   4,   /* field[4] = last_epoch */
   2,   /* field[2] = leader_epoch */
   3,   /* field[3] = log_end_offset */
@@ -357,7 +344,7 @@ static const unsigned newswire__internal__v1__replica_position__field_indices_by
 static const ProtobufCIntRange newswire__internal__v1__replica_position__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__replica_position__descriptor =
 {
@@ -367,7 +354,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__replica_position__descr
   "Newswire__Internal__V1__ReplicaPosition",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__ReplicaPosition),
-  11,
+  10,
   newswire__internal__v1__replica_position__field_descriptors,
   newswire__internal__v1__replica_position__field_indices_by_name,
   1,  newswire__internal__v1__replica_position__number_ranges,

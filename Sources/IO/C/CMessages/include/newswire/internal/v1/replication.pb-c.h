@@ -44,12 +44,6 @@ typedef enum {
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_EPOCH_PRESENCE__CASE)
 } Newswire__Internal__V1__ReplicaPosition__LastEpochPresenceCase;
 
-typedef enum {
-  NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_CHECKSUM_PRESENCE__NOT_SET = 0,
-  NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_CHECKSUM_PRESENCE_LAST_CHECKSUM = 11
-    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_CHECKSUM_PRESENCE__CASE)
-} Newswire__Internal__V1__ReplicaPosition__LastChecksumPresenceCase;
-
 struct  Newswire__Internal__V1__ReplicaPosition
 {
   ProtobufCMessage base;
@@ -66,14 +60,10 @@ struct  Newswire__Internal__V1__ReplicaPosition
   union {
     int32_t last_epoch;
   };
-  Newswire__Internal__V1__ReplicaPosition__LastChecksumPresenceCase last_checksum_presence_case;
-  union {
-    uint32_t last_checksum;
-  };
 };
 #define NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__replica_position__descriptor) \
-    , {0,NULL}, 0, 0, 0, 0, 0, 0, 0, 0, NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_EPOCH_PRESENCE__NOT_SET, {0}, NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_CHECKSUM_PRESENCE__NOT_SET, {0} }
+    , {0,NULL}, 0, 0, 0, 0, 0, 0, 0, 0, NEWSWIRE__INTERNAL__V1__REPLICA_POSITION__LAST_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 typedef enum {
