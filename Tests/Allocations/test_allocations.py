@@ -92,6 +92,13 @@ def test_a_large_request_takes_only_the_object_that_owns_its_memory(scratch):
     assert each <= 1.5
 
 
+def test_bulk_takes_memory_only_for_each_request_and_checkpoint(scratch):
+    with Counted(scratch) as cluster:
+        per_megabyte = 1000 * cluster.each("produce", "--batch-bytes", "128KiB", records=50_000)
+    print(round(per_megabyte, 1))
+    assert per_megabyte <= 7
+
+
 def test_reading_plain_records_takes_no_memory_for_each_record_or_batch(scratch):
     with Counted(scratch) as cluster:
         cluster.bench("calls", FEW, "--call", "produce", "--topic", "single", "--partitions", 1, "--acks", "1", "--under-way", 1)

@@ -311,9 +311,11 @@ final class HTTP2Session {
   func becameWritable(_ stream: HTTP2Stream) { writable.append(stream) }
 
   private func tellWritable() {
-    let streams = writable
-    writable.removeAll(keepingCapacity: true)
+    var streams: [HTTP2Stream] = []
+    swap(&streams, &writable)
     for stream in streams where stream.isOpen { stream.handler?.writable() }
+    streams.removeAll(keepingCapacity: true)
+    if writable.isEmpty { writable = streams }
   }
 
   /// Resets streams on which the peer has continued to send for too long after the response.
