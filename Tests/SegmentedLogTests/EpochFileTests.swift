@@ -114,15 +114,53 @@ struct EpochFileTests {
     }
   }
 
-  @Test("a log from before the file existed opens, and gets one with its next batch")
-  func older() throws {
-    let host = try killed([0, 2])
+  @Test("the scrub notices that the file is missing, but not before it has been written")
+  func missing() throws {
+    let host = try killed([0])
+    try host.append(batch(), epoch: 2)
+    #expect(try host.log.manifestCheck.perform(on: host.disk))
+    try host.perform()
     host.disk.files["epochs"] = nil
+    #expect(try !host.log.manifestCheck.perform(on: host.disk))
+  }
+
+  @Test("a file that a full disk has left empty counts as none")
+  func empty() throws {
+    let host = try killed([0])
+    host.disk.bytesMax = host.disk.usedBytes
+    try host.append(batch(), epoch: 1)
+    try host.perform()
+    #expect(try host.log.manifestCheck.perform(on: host.disk))
+    #expect(refusesFlip(host, batch: 0))
+  }
+
+  /// A log in epochs 0 and 2, just opened, as a program without the file has left it. A `stale` one may be there.
+  private func upgraded(stale: SimulatedDisk.File? = nil) throws -> SimulatedHost {
+    let host = try killed([0, 2])
+    host.disk.files["epochs"] = stale
     let manifest = SealedFile.seal(kind: 0x4e57_4c4d, version: 6, body: try host.manifestBody())
     host.disk.files["manifest"]?.current = manifest
     try host.reopen()
+    return host
+  }
+
+  @Test("an older log is checked from its next batch and checkpoint on", arguments: [false, true])
+  func older(wasDowngraded: Bool) throws {
+    let host = try upgraded(stale: wasDowngraded ? killed([1]).disk.files["epochs"] : nil)
+    try host.append(batch(), epoch: 2)
+    host.ask { log, effects in log.close(into: &effects) }
+    try host.perform()
+    try host.reopen()
     try host.append(batch(), epoch: 2)
     try host.perform()
-    #expect(refusesFlip(host, batch: 2))
+    #expect(refusesFlip(host, batch: 3))
+  }
+
+  @Test("an older log opens after a crash at any step of its first truncation", arguments: 0...5)
+  func olderCut(steps: Int) throws {
+    let host = try upgraded()
+    try cut(host, to: 1)
+    try host.perform(steps)
+    #expect(throws: Never.self) { try host.reopen() }
   }
 }

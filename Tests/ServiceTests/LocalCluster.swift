@@ -253,7 +253,7 @@ actor LocalCluster {
 
   /// Leaves a replica with an unreadable file of epochs.
   func loseEpochs(of place: Model.TopicPartition, on id: NodeID) throws {
-    try Data().write(to: URL(fileURLWithPath: "\(folder.path)/\(id)/\(place)/epochs"))
+    try Data(count: 512).write(to: URL(fileURLWithPath: "\(folder.path)/\(id)/\(place)/epochs"))
   }
 
   /// Removes a replica's folder from a broker's disk.

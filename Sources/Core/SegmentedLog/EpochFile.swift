@@ -7,11 +7,13 @@ internal import RecordBatch
 /// Replicas are compared by their epochs, which a batch's checksum does not cover. Without this file, a flipped bit behind the
 /// checkpoint could make a batch that was never replicated pass for the one that has replaced it.
 ///
-/// It is one sector, overwritten in place, so that thousands of logs can change leaders without as many checkpoints. The
-/// body, stored twice: count u32, for each entry epoch i32 and start offset i64, then zeros.
+/// Only its first sector counts. That is overwritten in place, which is much cheaper than a checkpoint when thousands of
+/// logs change leaders. The body, stored twice: count u32, for each entry epoch i32 and start offset i64, then zeros.
 enum EpochFile {
   /// What a log knows of its file.
   enum State: Sendable {
+    /// The log was last appended to by a program that did not keep one.
+    case unkept
     /// A log needs none while it is in epoch 0.
     case absent
     case current
@@ -40,17 +42,18 @@ enum EpochFile {
     return try? LeaderEpochHistory(from: &reader)
   }
 
-  /// The file's sector; nil if there is no such file.
+  /// The file's sector; nil if it has never been written.
   static func bytes(on storage: some LogStorage) throws(LogFailure) -> [UInt8]? {
-    guard let size = try storage.size(of: .epochs) else { return nil }
+    guard let size = try storage.size(of: .epochs), size > 0 else { return nil }
     return try storage.bytes(.epochs, at: 0, count: min(size, byteCount))
   }
 
   /// The epochs of the batches behind the checkpoint of `manifest`, as far as they are known.
   static func epochs(behind manifest: Manifest, on storage: some LogStorage) throws(LogFailure) -> LeaderEpochHistory {
     var epochs = LeaderEpochHistory()
+    guard manifest.keepsEpochFile else { return epochs }
     if let bytes = try bytes(on: storage) { return decode(bytes) ?? epochs }
-    if manifest.keepsEpochFile, manifest.epochs.latest ?? .zero == .zero { epochs.append(.zero, at: .zero) }
+    if manifest.epochs.latest ?? .zero == .zero { epochs.append(.zero, at: .zero) }
     return epochs
   }
 }
@@ -62,7 +65,7 @@ extension SegmentedLog {
       switch epochFile {
       case .absent: .zero
       case .current: epochs.latest
-      case .outdated: nil
+      case .unkept, .outdated: nil
       }
     guard epoch != recorded else { return epochs.append(epoch, at: end.offset) }
     // What no longer fits into the file has to be in the manifest.
@@ -73,6 +76,9 @@ extension SegmentedLog {
     epochs.append(epoch, at: end.offset)
     writeEpochFile(into: &effects)
   }
+
+  /// True if a batch has been written that needed the file.
+  var needsEpochFile: Bool { epochFile != .unkept && epochs.epoch(at: writtenEnd.offset - 1) ?? .zero > .zero }
 
   mutating func writeEpochFile(into effects: inout [LogEffect]) {
     cutRemains(into: &effects)

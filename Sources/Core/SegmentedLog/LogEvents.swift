@@ -83,7 +83,7 @@ extension SegmentedLog {
     } else {
       effects.append(.sync(through: cut.point.place, indexes: true))
     }
-    effects.append(manifestEffect(isClean: false))
+    replaceManifest(isClean: false, into: &effects)
     if !cut.dropped.isEmpty { effects.append(.removeSegments(cut.dropped)) }
     if !cut.isNewSegment { appendCuts(into: &effects) }
   }

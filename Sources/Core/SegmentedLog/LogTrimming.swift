@@ -105,7 +105,6 @@ extension SegmentedLog {
 
   private mutating func begin(_ cut: UnwrittenCut, into effects: inout [LogEffect]) {
     unwrittenCut = cut
-    checkpointRequested = end
     writeCut(cut, into: &effects)
   }
 

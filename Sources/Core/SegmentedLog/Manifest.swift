@@ -44,10 +44,12 @@ public struct Manifest: Hashable, Sendable {
   /// How far the log has been compacted. Since version 3, like the compaction numbers in segment IDs.
   public var cleaned: CleanedState
   /// True if no epoch begins behind the checkpoint without an `EpochFile`. Since version 7.
-  private(set) var keepsEpochFile = true
+  var keepsEpochFile: Bool
 
   static let kind: UInt32 = 0x4e57_4c4d
   static let version: UInt16 = 7
+  /// The bits of one byte. Version 6 has used the one between them.
+  private static let (cleanFlag, unkeptFlag): (UInt8, UInt8) = (1, 4)
   /// Larger files are rejected. With the maximum number of producers and batches, a manifest takes 150 MB.
   static let bytesMax = 256 << 20
 
@@ -58,7 +60,7 @@ public struct Manifest: Hashable, Sendable {
     body.appendBigEndian(partition.partition.rawValue)
     body.appendBigEndian(logStartOffset.rawValue)
     body.appendBigEndian(checkpointOffset.rawValue)
-    body.append(isClean ? 1 : 0)
+    body.append((isClean ? Self.cleanFlag : 0) | (keepsEpochFile ? 0 : Self.unkeptFlag))
     body.appendBigEndian(UInt32(segments.count))
     for segment in segments {
       body.appendBigEndian(segment.base.rawValue)
@@ -90,9 +92,9 @@ public struct Manifest: Hashable, Sendable {
     partition = TopicPartition(topic: topic, partition: PartitionIndex(try reader.number(Int32.self)))
     logStartOffset = Offset(try reader.number(Int64.self))
     checkpointOffset = Offset(try reader.number(Int64.self))
-    // Version 6 has used a second bit.
-    isClean = try reader.number(UInt8.self) & 1 == 1
-    keepsEpochFile = version >= 7
+    let flags = try reader.number(UInt8.self)
+    isClean = flags & Self.cleanFlag != 0
+    keepsEpochFile = version >= 7 && flags & Self.unkeptFlag == 0
     let segmentsCount = try reader.count(bytesEach: 45)
     segments = []
     for _ in 0..<segmentsCount { segments.append(try Segment(from: &reader, version: version)) }
@@ -107,7 +109,8 @@ public struct Manifest: Hashable, Sendable {
 
   init(
     partition: TopicPartition, logStartOffset: Offset, checkpointOffset: Offset, isClean: Bool,
-    segments: [Segment], epochs: LeaderEpochHistory, producers: ProducerStates, cleaned: CleanedState
+    segments: [Segment], epochs: LeaderEpochHistory, producers: ProducerStates, cleaned: CleanedState,
+    keepsEpochFile: Bool
   ) {
     self.partition = partition
     self.logStartOffset = logStartOffset
@@ -117,6 +120,7 @@ public struct Manifest: Hashable, Sendable {
     self.epochs = epochs
     self.producers = producers
     self.cleaned = cleaned
+    self.keepsEpochFile = keepsEpochFile
   }
 
   private var isPlausible: Bool {

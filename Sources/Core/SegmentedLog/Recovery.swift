@@ -154,7 +154,7 @@ public struct Recovery: Sendable {
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     // Leave truncating leftovers to the first write: many logs are opened at once, and most are not written to soon.
     log.mayHaveRemains = true
-    if files.contains(.epochs) { log.epochFile = .outdated }
+    if manifest.keepsEpochFile, files.contains(.epochs) { log.epochFile = .outdated }
     guard !isClean else {
       return RecoveredLog(
         log: log, repairs: repairs,

@@ -185,12 +185,12 @@ extension SegmentedLog {
 /// Verifies the manifest and the file of epochs.
 public struct ManifestCheck: Hashable, Sendable {
   let partition: TopicPartition
+  let needsEpochFile: Bool
 
   /// Returns true if the files are intact and this log's, and false if they must be rewritten.
   public func perform(on storage: some LogStorage) throws(LogFailure) -> Bool {
-    if let bytes = try EpochFile.bytes(on: storage), EpochFile.decode(bytes) == nil || !SealedFile.isWhole(bytes) {
-      return false
-    }
+    let areEpochsIntact = try EpochFile.bytes(on: storage).map { EpochFile.decode($0) != nil && SealedFile.isWhole($0) }
+    guard areEpochsIntact ?? !needsEpochFile else { return false }
     guard let size = try storage.size(of: .manifest), size <= Manifest.bytesMax else { return false }
     do {
       let bytes = try storage.bytes(.manifest, at: 0, count: size)
@@ -207,12 +207,12 @@ public struct ManifestCheck: Hashable, Sendable {
 
 extension SegmentedLog {
   /// The job that verifies the manifest on disk.
-  public var manifestCheck: ManifestCheck { ManifestCheck(partition: partition) }
+  public var manifestCheck: ManifestCheck { ManifestCheck(partition: partition, needsEpochFile: needsEpochFile) }
 
   /// Rewrites the manifest and the file of epochs from memory, which has everything in them.
   public mutating func rewriteManifest(into effects: inout [LogEffect]) {
     guard state == .open else { return }
-    if epochFile != .absent { writeEpochFile(into: &effects) }
+    if epochFile != .absent || needsEpochFile { writeEpochFile(into: &effects) }
     writeCheckpoint(into: &effects)
   }
 }

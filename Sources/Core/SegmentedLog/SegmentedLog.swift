@@ -103,7 +103,7 @@ public struct SegmentedLog: Sendable {
   var mayHaveRemains = false
   /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed once one has been written.
   var isRemovalPutOff = false
-  var epochFile = EpochFile.State.absent
+  var epochFile: EpochFile.State
 
   /// The number of pending index bytes at which they are written to the files.
   static let indexBytesPendingMax = 4096
@@ -117,6 +117,7 @@ public struct SegmentedLog: Sendable {
     producers = manifest.producers
     highWatermark = manifest.logStartOffset
     cleaned = manifest.cleaned
+    epochFile = manifest.keepsEpochFile ? .absent : .unkept
     segments = manifest.segments.map {
       Segment(
         id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,
@@ -150,7 +151,7 @@ public struct SegmentedLog: Sendable {
     let manifest = Manifest(
       partition: partition, logStartOffset: logStartOffset, checkpointOffset: logStartOffset, isClean: true,
       segments: [segment], epochs: LeaderEpochHistory(), producers: ProducerStates(),
-      cleaned: CleanedState(start: logStartOffset))
+      cleaned: CleanedState(start: logStartOffset), keepsEpochFile: true)
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     effects.append(.createSegment(segment.id))
     effects.append(log.manifestEffect(isClean: true))
@@ -329,7 +330,7 @@ public struct SegmentedLog: Sendable {
           id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,
           timeIndexBytes: $0.timeIndexBytes, createdAt: $0.createdAt, newest: $0.newest,
           checksums: $0.checksums)
-      }, epochs: epochs, producers: producers, cleaned: cleaned)
+      }, epochs: epochs, producers: producers, cleaned: cleaned, keepsEpochFile: epochFile != .unkept)
     let checkpoint = Checkpoint(
       number: checkpointsCount, end: end, isClean: isClean, logStartOffset: logStartOffset,
       offsetIndexBytes: index.offsetBytes,

@@ -93,7 +93,7 @@ final class Scrubber {
     goOn(after: .milliseconds(1))
   }
 
-  /// Ends the pass over a replica by checking its manifest.
+  /// Ends the pass over a replica by checking its manifest and epochs.
   private func finish(_ partition: LocalPartition) {
     partition.log.letGoOfFiles()
     checkManifest(of: partition) { [weak self] isChecked in
@@ -111,7 +111,7 @@ final class Scrubber {
       case .success(true): break
       case .success(false):
         note(partition.place) { $0.mendedCount += 1 }
-        lane.logger.warning("manifest had rotted and is written anew", ["partition": "\(partition.place)"])
+        lane.logger.warning("manifest or epochs had rotted and are written anew", ["partition": "\(partition.place)"])
       case .failure(let failure):
         // The next start would not be able to read it either.
         if !failure.isPassing { _ = partition.refusal(failure) }
