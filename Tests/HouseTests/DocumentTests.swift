@@ -28,6 +28,7 @@ struct DocumentTests {
   func paths(page: String) throws {
     let places = ["", "Sources/", "Sources/Core/", "Sources/IO/", "Sources/Services/"]
     for name in try Self.quoted(page) where name.wholeMatch(of: /[A-Za-z.]+(\/[A-Za-z0-9_.]+)+\/?/) != nil {
+      guard !name.hasPrefix(".build/") else { continue }
       let candidates = places.flatMap { ["\($0)\(name)", "\($0)\(name).swift"] }
       #expect(candidates.contains(where: Self.exists), "\(page) names \(name)")
     }

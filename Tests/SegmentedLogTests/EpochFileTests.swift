@@ -56,7 +56,7 @@ struct EpochFileTests {
     #expect(2 * copy.count == SimulatedDisk.sector)
   }
 
-  @Test("epochs that do not fit into the file are behind a checkpoint", arguments: [19, 20, 21, 38, 39, 60])
+  @Test("epochs that do not fit into the file are covered by a checkpoint", arguments: [19, 20, 21, 38, 39, 60])
   func many(count: Int32) throws {
     let host = try killed((1...count).map { 2 * $0 })
     let scannedCount = try host.reopen().scannedBytes / batch().count
