@@ -46,8 +46,8 @@ let systemLibraries: [Target] = [
 
 /// Decisions only: no I/O, no clock, no async, no Foundation, no logging.
 let core: [Target] = [
-  target("Model", in: "Core"),
-  target("RecordBatch", in: "Core", ["Model", "CISAL", "CPrefetch"]),
+  target("Model", in: "Core", ["CISAL"]),
+  target("RecordBatch", in: "Core", ["Model", "CPrefetch"]),
   target("SegmentedLog", in: "Core", ["Model", "RecordBatch"]),
   target("Partition", in: "Core", ["Model", "RecordBatch", "SegmentedLog"]),
   target("ClusterMetadata", in: "Core", ["Model"]),

@@ -1,4 +1,5 @@
 import Bytes
+import Foundation
 import Glibc
 import Model
 import RecordBatch
@@ -130,16 +131,23 @@ struct RotTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let log = try await bench.open(try bench.folder())
-    let batches = try (0..<10).map { try batch(1, bytes: 20_000 + $0) }
+    let batches = try (0..<3).map { try batch(1, bytes: 1_000_000 + $0) }
     _ = try await log.append(batches)
+    let (path, offsets) = (bench.file("00000000000000000000.log"), (Int64(0)..<21).map { $0 % 3 })
     let payloads = try await log.get { log in
-      try (Int64(0)..<10).compactMap { offset -> Payload? in
+      try offsets.compactMap { offset -> Payload? in
+        // Next to other tests, the pages may have been evicted by now.
+        _ = FileManager.default.contents(atPath: path)
         let answer = try log.read(from: Offset(offset), bytesMax: 1, below: log.writtenEndOffset, check: .atOnce)
         return if case .read(let read) = answer { read.batches } else { nil }
       }
     }
-    #expect(try payloads.map { try $0.contents().array } == batches.indices.map { stamped(batches[$0], Int64($0)) })
-    #expect(payloads.count { $0.slice != nil } == 4)
+    #expect(try payloads.map { try $0.contents().array } == offsets.map { stamped(batches[Int($0)], $0) })
+    #expect(payloads.count { $0.slice != nil } == 16)
+
+    // Only the last batch's offset changes, which its own checksum does not cover.
+    try flip(path, batches.dropLast().reduce(0) { $0 + $1.count }, bit: 0)
+    #expect(throws: LogFailure.self) { try payloads.last?.contents() }
   }
 
   private func readChecked(_ log: TestLog, _ offset: Int64) async throws -> [UInt8] {

@@ -122,6 +122,28 @@ struct HTTP2SessionTests {
     #expect(pair.client.goAways.isEmpty)
   }
 
+  @Test("delivers a verified part of a file only if it has not changed")
+  func changedFile() throws {
+    let folder = ScratchFolder()
+    let text = String(repeating: "0123456789", count: 100_000)
+    let checksum = Array(text.utf8).withUnsafeBytes { CRC32C.checksum(of: $0) }
+    let path = folder.write("parts", text + text + "1" + text.dropFirst())
+    let file = FileReference(descriptor: Glibc.open(path, O_RDONLY)) { Glibc.close($0) }
+    let pair = SessionPair()
+    pair.server.onRequest = { stream, _ in
+      stream.send(headers: .answer)
+      for index in 0..<3 {
+        let part = FileRange(file: file, offset: index * text.count, count: text.count, checksum: checksum)
+        stream.send(message: ByteSlice([42]), payload: .file(part), isCompressed: false)
+      }
+      stream.finishOK()
+    }
+    let (_, handler) = try pair.open()
+    pair.pump()
+    #expect(handler.messages.count == 2)
+    #expect(handler.end == .reset(code: HTTP2ErrorCode.internalError.rawValue))
+  }
+
   @Test("holds a sender while the receiver is paused, and lets it go on afterwards without loss")
   func backPressure() throws {
     var limits = HTTP2Limits()

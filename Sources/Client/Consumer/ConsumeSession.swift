@@ -308,7 +308,7 @@ final class ConsumeSession {
 
   fileprivate func ended(_ stream: ConsumeStream, _ status: Status) {
     guard streams.removeValue(forKey: stream.id) != nil else { return }
-    let error = status.code == .ok ? nil : stream.route.explained(NewswireError(status))
+    let error = status.code == .ok ? nil : stream.route.explained(NewswireError(status.ofReading))
     if let error {
       link.willRetry(after: error)
       for partition in stream.starts { avoidReplicas(of: partition.partition) }

@@ -46,8 +46,13 @@ public struct BatchLookUp: Hashable, Sendable {
     var search = IndexSearch(storage: storage, segment: segment)
     var place = try search.start(for: offset, scanner: &scanner)
     guard !search.foundFault, let first = try skipToFirst(from: &place, with: &scanner) else { return nil }
+    return located(at: place, bytesMax: max(bytesMax, first.sizeInBytes))
+  }
+
+  /// The same lookup for batches whose position is known.
+  public func located(at start: LogPosition, bytesMax: Int) -> BatchLookUp {
     var located = self
-    (located.start, located.bytesMax) = (place, max(bytesMax, first.sizeInBytes))
+    (located.start, located.bytesMax) = (start, bytesMax)
     return located
   }
 

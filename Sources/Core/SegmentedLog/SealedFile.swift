@@ -1,3 +1,4 @@
+internal import Model
 internal import RecordBatch
 
 /// The format of Newswire's own files: a header with the kind, version, length and checksum, followed by the body.

@@ -1,3 +1,4 @@
+internal import Model
 internal import RecordBatch
 
 /// The checksums of a segment's three files. Stored in the manifest and verified when the files are scrubbed.

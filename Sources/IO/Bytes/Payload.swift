@@ -29,12 +29,15 @@ public struct FileRange: Sendable {
   public let offset: Int
   /// The number of bytes.
   public let count: Int
+  /// The CRC-32C that the bytes had when they were verified; nil if they were not. They can rot before they are read again.
+  public let checksum: UInt32?
 
   /// Creates a range of `count` bytes starting at `offset`.
-  public init(file: FileReference, offset: Int, count: Int) {
+  public init(file: FileReference, offset: Int, count: Int, checksum: UInt32? = nil) {
     self.file = file
     self.offset = offset
     self.count = count
+    self.checksum = checksum
   }
 }
 

@@ -15,10 +15,10 @@ public struct Spares<Object: AnyObject> {
   /// True if `keep` would displace another object.
   @inlinable public var isFull: Bool { ring.count == countMax }
 
-  /// A free object as its last user has left it; nil if there is none among `count`, the latest and the oldest.
-  @inlinable public mutating func take(among count: Int = 4) -> Object? {
+  /// A free object as its last user has left it; nil if there is none among the latest and the three oldest.
+  @inlinable public mutating func take() -> Object? {
     var index = latest
-    for _ in 0..<min(ring.count, count) {
+    for _ in 0..<min(ring.count, 4) {
       if isKnownUniquelyReferenced(&ring[index]) {
         latest = index
         return ring[index]
@@ -30,11 +30,6 @@ public struct Spares<Object: AnyObject> {
 
   /// A free object, or else a new one.
   @inlinable public mutating func take(or make: @autoclosure () -> Object) -> Object { take() ?? keep(make()) }
-
-  /// A free object, or else a new one if that displaces none.
-  @inlinable public mutating func takeUnlessFull(or make: @autoclosure () -> Object) -> Object? {
-    take(among: countMax) ?? (isFull ? nil : keep(make()))
-  }
 
   /// Adds an object that is about to be used, and returns it. In a full ring, it displaces the oldest.
   @inlinable public mutating func keep(_ object: Object) -> Object {

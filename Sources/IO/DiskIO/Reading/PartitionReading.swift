@@ -23,10 +23,25 @@ public struct LogRead: Sendable {
     next = found.next
   }
 
-  /// Batches that have been read to the start of `memory`; without that, they are read from `file` when they are sent.
-  fileprivate init(_ found: FoundBatches, in memory: ByteStorage?, or file: FileReference) {
-    let bytes = memory.map { Payload.bytes(ByteSlice($0, count: found.sizeInBytes)) }
-    self.init(found, in: bytes ?? .file(FileRange(file: file, offset: found.start.position, count: found.sizeInBytes)))
+  /// Reads and verifies the batches of `search`, as `BatchLookUp.read` does.
+  ///
+  /// They are sent from `room`. Without one, they are verified in `scratch`, and read from `file` again when they are sent.
+  fileprivate init?(
+    _ search: BatchLookUp, of file: FileReference, into room: ByteSlice?, or scratch: @autoclosure () -> ByteSlice,
+    from source: (Int, UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
+  ) throws(LogFailure) {
+    let memory = room ?? scratch()
+    let found = try memory.withUnsafeBytes { (bytes) throws(LogFailure) in
+      try search.read(into: UnsafeMutableRawBufferPointer(mutating: bytes), from: source)
+    }
+    guard let found else { return nil }
+    let bytes = memory[0..<found.sizeInBytes]
+    if room != nil {
+      self.init(found, in: .bytes(bytes))
+    } else {
+      let range = FileRange(file: file, offset: found.start.position, count: bytes.count, checksum: bytes.checksum)
+      self.init(found, in: .file(range))
+    }
   }
 }
 
@@ -72,7 +87,19 @@ extension FileRange {
     guard read == count else {
       throw .damaged(file: "a segment", position: offset + read, finding: "it ends too early")
     }
-    return ByteSlice(storage, count: count)
+    let bytes = ByteSlice(storage, count: count)
+    if let checksum, checksum != bytes.checksum { throw .changed("a segment", at: offset) }
+    return bytes
+  }
+}
+
+extension ByteSlice {
+  fileprivate var checksum: UInt32 { withUnsafeBytes { CRC32C.checksum(of: $0) } }
+}
+
+extension LogFailure {
+  fileprivate static func changed(_ file: String, at position: Int) -> LogFailure {
+    .damaged(file: file, position: position, finding: "the batches from there on have changed since they were verified")
   }
 }
 
@@ -96,28 +123,40 @@ private struct LookedUp {
   let isCold: Bool
   let isIndexWrong: Bool
 
-  init(_ search: BatchLookUp, in files: PartitionFiles, readingInto memory: ByteStorage?) throws(LogFailure) {
+  init(_ search: BatchLookUp, in files: PartitionFiles, readingInto room: ByteSlice?) throws(LogFailure) {
     let segment = LogFile.records(search.segment.id)
     let file = try files.open(segment)
     self.file = file
     let search = try search.located(on: files) ?? search
     isCold = search.range.map { !SystemCalls.isInMemory(FileRange(file, $0)) } ?? false
-    let room = UnsafeMutableRawBufferPointer(start: memory?.base, count: memory?.capacity ?? 0)
-    let batches = try search.read(into: room) { (position, buffer) throws(LogFailure) in
-      try SystemCalls.read(file, at: position, into: buffer, name: files.path(segment))
+    func verify(_ search: BatchLookUp) throws(LogFailure) -> LogRead? {
+      guard let count = search.range?.count else { return nil }
+      let scratchBytes = max(count, ReadBuffers.bufferBytes)
+      return try LogRead(
+        search, of: file, into: count <= room?.count ?? 0 ? room : nil,
+        or: ByteSlice(ByteStorage(capacity: scratchBytes), count: scratchBytes)
+      ) { (position, buffer) throws(LogFailure) in
+        try SystemCalls.read(file, at: position, into: buffer, name: files.path(segment))
+      }
     }
-    if let batches {
-      (read, isIndexWrong) = (LogRead(batches, in: memory, or: file), false)
-    } else {
-      let answer = try search.perform(on: files)
-      (read, isIndexWrong) = (answer.batches.map { LogRead($0, in: nil, or: file) }, answer.isIndexWrong)
+    if let verified = try verify(search) {
+      (read, isIndexWrong) = (verified, false)
+      return
+    }
+    let answer = try search.perform(on: files)
+    isIndexWrong = answer.isIndexWrong
+    read = try answer.batches.map { (found) throws(LogFailure) in
+      guard let verified = try verify(search.located(at: found.start, bytesMax: found.sizeInBytes)) else {
+        throw .changed(segment.name, at: found.start.position)
+      }
+      return verified
     }
   }
 }
 
 extension PartitionLog {
-  /// What a lookup finds is cheaper to read again than to hold memory for, if it is less than this.
-  private static let heldBytesMin = 64 << 10
+  /// Lookups for less leave most of a buffer to others while they wait for the disk.
+  private static let smallLookUpBytes = 64 << 10
 
   /// Reads whole batches from `offset` on, if they can be found and read without the disk. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
@@ -151,20 +190,22 @@ extension PartitionLog {
       {
         return check == .atOnce ? readAtOnce(search, in: bytes, areOld: false) : .lookUp(search)
       }
-      return .read(noted(LogRead(batches, in: nil, or: file), from: file, isCold: false))
+      return .read(noted(LogRead(batches, in: .file(FileRange(file, bytes))), from: file, isCold: false))
     }
   }
 
   /// Does the work of a lookup on the loop, if `bytes` are in the page cache and begin with intact batches.
   private func readAtOnce(_ search: BatchLookUp, in bytes: Range<Int>?, areOld: Bool) -> LogReadAnswer {
-    guard let bytes, bytes.count <= DiskThreads.readBytesMax, let file = files.opened(.records(search.segment.id)),
+    guard let bytes, bytes.count <= ReadBuffers.bufferBytes, let file = files.opened(.records(search.segment.id)),
       SystemCalls.isInMemory(FileRange(file, bytes))
     else { return .lookUp(search) }
-    let sendable = thread.memory(forSendingOld: areOld)
-    let memory = UnsafeMutableRawBufferPointer(start: (sendable ?? thread.scratch).base, count: bytes.count)
-    let batches = try? search.read(into: memory) { SystemCalls.readCached(file, at: $0, into: $1, knownInMemory: true) }
-    guard let batches else { return .lookUp(search) }
-    return .read(noted(LogRead(batches, in: sendable, or: file), from: file, isCold: false))
+    let buffers = thread.buffers(forOld: areOld)
+    let room = buffers.take(bytes.count...bytes.count)
+    let read = try? LogRead(search, of: file, into: room, or: ByteSlice(thread.scratch, count: bytes.count)) {
+      SystemCalls.readCached(file, at: $0, into: $1, knownInMemory: true)
+    }
+    if let room { buffers.shrink(room, to: read?.batches.count ?? 0) }
+    return read.map { .read(noted($0, from: file, isCold: false)) } ?? .lookUp(search)
   }
 
   /// Evicts what a reader of old records has left in the page cache, and returns its read. That `isCold` if it had to
@@ -206,11 +247,13 @@ extension PartitionLog {
   ) {
     let layout = log.layout
     let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
-    let isWorthMemory = (Self.heldBytesMin...DiskThreads.readBytesMax).contains(bytesMax)
-    let memory = isWorthMemory ? thread.memory(forSendingOld: true) : nil
+    let buffers = thread.buffers(forOld: true)
+    // The first batch may be larger than what was asked for.
+    let room = buffers.take(bytesMax...(bytesMax < Self.smallLookUpBytes ? 4 * Self.smallLookUpBytes : .max))
     look { (files) throws(LogFailure) in
-      try LookedUp(search, in: files, readingInto: memory)
+      try LookedUp(search, in: files, readingInto: room)
     } completion: { [weak self] result in
+      if let room { buffers.shrink(room, to: (try? result.get())?.read?.batches.slice?.count ?? 0) }
       switch (result, self) {
       case (.success(let found), let self?):
         if found.isIndexWrong { self.mendIndexes(of: search.segment.id) }

@@ -20,8 +20,6 @@ public final class DiskThreads: Sendable {
   /// Operations collected in this tick.
   private let gathering: LoopBound<Gathering>
 
-  /// The size of the memory for reading batches: more than a reader usually gets.
-  static let readBytesMax = 4 << 20
   /// How many small reads the searches of one tick may take on the loop. One takes 10 to 30, and a call can ask for
   /// thousands.
   private static let searchStepsMax = 256
@@ -34,7 +32,7 @@ public final class DiskThreads: Sendable {
     let heads = ByteCutter()
     /// Memory for batches that are verified and then sent. Readers of old records hold theirs for longer, which must not
     /// cost those of new ones.
-    var sendable = (new: Spares<ByteStorage>(countMax: 4), old: Spares<ByteStorage>(countMax: 6))
+    let sendable = (new: ReadBuffers(countMax: 4), old: ReadBuffers(countMax: 6))
     var scratch: ByteStorage?
     var searchSteps = 0
     /// The rules of the log configured last. The next log is likely to share them.
@@ -96,18 +94,14 @@ public final class DiskThreads: Sendable {
     return gathering.value.searchSteps <= Self.searchStepsMax
   }
 
-  /// Memory from which old or new batches are sent; nil if all is in use. That keeps slow readers from holding much of
-  /// it. Call it on the loop.
-  func memory(forSendingOld areOld: Bool) -> ByteStorage? {
-    let gathering = gathering.value
-    return areOld
-      ? gathering.sendable.old.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
-      : gathering.sendable.new.takeUnlessFull(or: ByteStorage(capacity: Self.readBytesMax))
+  /// Memory from which old or new batches are sent. Use it on the loop.
+  func buffers(forOld areOld: Bool) -> ReadBuffers {
+    areOld ? gathering.value.sendable.old : gathering.value.sendable.new
   }
 
   /// Memory for batches that are only verified, shared by all. Use it on the loop.
   var scratch: ByteStorage {
-    let scratch = gathering.value.scratch ?? ByteStorage(capacity: Self.readBytesMax)
+    let scratch = gathering.value.scratch ?? ByteStorage(capacity: ReadBuffers.bufferBytes)
     gathering.value.scratch = scratch
     return scratch
   }
@@ -116,8 +110,8 @@ public final class DiskThreads: Sendable {
   public func rest() {
     let gathering = gathering.value
     gathering.heads.rest()
-    gathering.sendable.new.removeFree()
-    gathering.sendable.old.removeFree()
+    gathering.sendable.new.rest()
+    gathering.sendable.old.rest()
     gathering.scratch = nil
     folders.withLock { for folder in $0.values { folder.gathering.value.rest() } }
   }

@@ -14,6 +14,8 @@ public struct Status: Error, Hashable, Sendable {
   public var trailers: Metadata
   /// True if the server has certainly not processed the call, so that it can be retried safely. Not sent to the peer.
   public internal(set) var isUnprocessed = false
+  /// True if the peer could not finish an answer that it had begun, so that there was no way to tell why. Not sent.
+  private var isBrokenOff = false
 
   /// Success.
   public static let ok = Status(.ok, "")
@@ -25,6 +27,9 @@ public struct Status: Error, Hashable, Sendable {
     self.details = details
     self.trailers = trailers
   }
+
+  /// The status for a call that only reads. If its answer was broken off, another call gets the rest or the reason.
+  public var ofReading: Status { isBrokenOff ? Status(.unavailable, message) : self }
 }
 
 extension Status: CustomStringConvertible {
@@ -65,6 +70,7 @@ extension Status {
       case nil: (.internal, "the peer reset the stream (code \(resetCode))")
       }
     self.init(code, meaning)
+    isBrokenOff = resetCode == HTTP2ErrorCode.internalError.rawValue
   }
 }
 

@@ -1,5 +1,6 @@
 import Bytes
 import Glibc
+import Model
 
 /// The data waiting to be sent on a stream. Messages are not copied; each has its five-byte prefix.
 struct OutboundQueue {
@@ -16,6 +17,8 @@ struct OutboundQueue {
   private var items: [Item] = []
   private var first = 0
   private var sentOfFirst = 0
+  /// Of what has been sent of the current file range.
+  private var checksum = CRC32C()
 
   /// The number of waiting bytes, including prefixes.
   private(set) var count = 0
@@ -68,14 +71,15 @@ struct OutboundQueue {
     count = 0
   }
 
-  /// Moves the next `wanted` bytes to `target`. There must be that many. Returns false if a file could not be read.
+  /// Moves the next `wanted` bytes to `target`. There must be that many. Returns false if a file could not be read
+  /// or has changed.
   ///
   /// If `target` lies in `staging`, that borrows large pieces instead.
   mutating func move(_ wanted: Int, to target: UnsafeMutableRawPointer, in staging: StagingBuffer?) -> Bool {
     var target = target
     var left = wanted
     while left > 0 {
-      let moved = Self.copy(items[first], from: sentOfFirst, atMost: left, to: target, in: staging)
+      let moved = Self.copy(items[first], from: sentOfFirst, atMost: left, to: target, in: staging, &checksum)
       guard moved > 0 else { return false }
       target += moved
       left -= moved
@@ -106,10 +110,10 @@ struct OutboundQueue {
     first = 0
   }
 
-  /// Copies a contiguous part of an item. Returns 0 if a file could not be read.
+  /// Copies a contiguous part of an item. Returns 0 if a file could not be read or has changed.
   private static func copy(
     _ item: borrowing Item, from start: Int, atMost limit: Int, to target: UnsafeMutableRawPointer,
-    in staging: StagingBuffer?
+    in staging: StagingBuffer?, _ checksum: inout CRC32C
   ) -> Int {
     if start < item.prefixCount {
       let count = min(item.prefixCount - start, limit)
@@ -134,20 +138,26 @@ struct OutboundQueue {
       if let staging { staging.put(part, at: target) } else { part.copy(to: target) }
       return count
     case .file(let range):
-      return read(range, from: inPayload, count: count, to: target)
+      guard read(range, from: inPayload, count: count, to: target) else { return 0 }
+      guard let expected = range.checksum else { return count }
+      if inPayload == 0 { checksum = CRC32C() }
+      checksum.update(UnsafeRawBufferPointer(start: target, count: count))
+      // Without its last bytes, a message is never delivered.
+      return inPayload + count < range.count || checksum.value == expected ? count : 0
     }
   }
 
-  private static func read(_ range: FileRange, from start: Int, count: Int, to target: UnsafeMutableRawPointer) -> Int {
+  private static func read(_ range: FileRange, from start: Int, count: Int, to target: UnsafeMutableRawPointer) -> Bool
+  {
     var done = 0
     while done < count {
       let result = range.file.withDescriptor {
         pread($0, target + done, count - done, off_t(range.offset + start + done))
       }
       if result < 0 && errno == EINTR { continue }
-      guard result > 0 else { return 0 }
+      guard result > 0 else { return false }
       done += result
     }
-    return done
+    return true
   }
 }

@@ -110,7 +110,8 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
 
   func onClosed(_ status: Status) {
     stream = nil
-    let failure = status.code == .ok ? Refusal(.leaderNotAvailable, "the leader has ended the call") : Refusal(status)
+    let failure =
+      status.code == .ok ? Refusal(.leaderNotAvailable, "the leader has ended the call") : Refusal(status.ofReading)
     for source in Array(sources.values) { source.close(failure) }
   }
 }

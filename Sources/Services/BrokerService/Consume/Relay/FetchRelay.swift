@@ -21,7 +21,9 @@ final class FetchRelay: ReadRelay {
     func onHeaders(_ metadata: Metadata) {}
     func onWritable() {}
     func onMessage(_ message: NewswireV1.FetchResponse) { response = message }
-    func onClosed(_ status: Status) { completion?(status.code == .ok ? .success(response) : .failure(Refusal(status))) }
+    func onClosed(_ status: Status) {
+      completion?(status.code == .ok ? .success(response) : .failure(Refusal(status.ofReading)))
+    }
   }
 
   /// With more partitions, a full response could exceed the size of a message.

@@ -1,0 +1,52 @@
+import Bytes
+import Model
+import Testing
+
+@testable import DiskIO
+
+@Suite("The memory from which batches are sent")
+struct ReadBuffersTests {
+  @Test("small reads share a buffer, without what they have not used")
+  func sharing() throws {
+    let buffers = ReadBuffers(countMax: 2)
+    let first = try #require(buffers.take(1000...Int.max))
+    #expect(first.count == ReadBuffers.bufferBytes)
+    buffers.shrink(first, to: 300)
+    let second = try #require(buffers.take(1000...1000))
+    #expect(second.storage === first.storage && second.offset == 300)
+  }
+
+  @Test("a buffer counts for as long as a reader holds any of it")
+  func holding() {
+    let buffers = ReadBuffers(countMax: 1)
+    let whole = ReadBuffers.bufferBytes
+    withExtendedLifetime(buffers.take(1...1)) {
+      buffers.rest()
+      #expect(buffers.take(whole...whole) == nil)
+    }
+    #expect(buffers.take(whole + 1...whole + 1) == nil)
+    #expect(buffers.take(whole...whole)?.count == whole)
+  }
+
+  @Test("no byte is given to two readers at once")
+  func disjoint() {
+    let buffers = ReadBuffers(countMax: 3)
+    var random = Seeded(1)
+    var held: [ByteSlice] = []
+    var takenCount = 0
+    for _ in 0..<10_000 {
+      let bytes = 1 << Int.random(in: 10...21, using: &random)
+      if let room = buffers.take(bytes...2 * bytes) {
+        let neighbours = held.filter { $0.storage === room.storage }.map { $0.offset..<$0.offset + $0.count }
+        #expect(room.count >= bytes && !neighbours.contains { $0.overlaps(room.offset..<room.offset + room.count) })
+        held.append(room)
+        takenCount += 1
+      }
+      guard let index = held.indices.randomElement(using: &random) else { continue }
+      buffers.shrink(held[index], to: held[index].count / 2)
+      held[index] = held[index][0..<held[index].count / 2]
+      if held.count > 5 { held.remove(at: index) }
+    }
+    #expect(takenCount > 5000)
+  }
+}
