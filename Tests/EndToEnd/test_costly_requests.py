@@ -72,6 +72,25 @@ def test_the_logs_of_a_topic_that_is_named_thousands_of_times_are_described_once
         assert [log.partition for log in cluster.broker().DescribeLogs(request, timeout=30).logs] == list(range(10))
 
 
+ALL_OF_WIDE = [{"topic": "wide", "partition": number} for number in range(WIDE)]
+FOR_MANY_PARTITIONS = {
+    "Consume": broker.ConsumeRequest(partitions=[{"topic": "wide"}]),
+    "ListOffsets": broker.ListOffsetsRequest(partitions=[{**each, "timestamp_ms": 1} for each in ALL_OF_WIDE]),
+}
+
+
+@pytest.mark.parametrize("method", FOR_MANY_PARTITIONS)
+def test_hundreds_of_calls_for_thousands_of_partitions_each(tmp_path, method):
+    with Cluster(tmp_path, environment={"NEWSWIRE_LOOPS": "1"}) as cluster:
+        cluster.create_topic("calm")
+        cluster.create_topic("wide", WIDE)
+        # Waits for the logs.
+        cluster.broker().ListOffsets(broker.ListOffsetsRequest(partitions=ALL_OF_WIDE), timeout=60)
+        with Peer(cluster) as peer, others_are_served(cluster):
+            peer.call_without_reading(f"Broker/{method}", FOR_MANY_PARTITIONS[method], 250)
+            peer.await_headers(250)
+
+
 def test_thousands_of_readers_stop_waiting_for_one_partition(cluster, topic):
     request = broker.FetchRequest(partitions=[broker.FetchPartition(topic=topic)] * 10_000)
     request.max_wait.seconds = 1

@@ -235,10 +235,10 @@ class Cluster:
             self.channels[role, number] = grpc.secure_channel(target, self.credentials(), options)
         return self.channels[role, number]
 
-    def connect(self, *options):
-        """A channel to the first broker that shares its connection with no other. The caller closes it."""
+    def connect(self, *options, number=1):
+        """A channel to a broker that shares its connection with no other. The caller closes it."""
         alone = [("grpc.use_local_subchannel_pool", 1), *options]
-        return grpc.secure_channel(f"localhost:{self.port('broker')}", self.credentials(), alone)
+        return grpc.secure_channel(f"localhost:{self.port('broker', number)}", self.credentials(), alone)
 
     def metadata(self, role="coordinator"):
         return stubs.metadata_grpc.MetadataStub(self.channel(role))

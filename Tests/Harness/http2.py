@@ -47,6 +47,21 @@ class Peer:
         except (ssl.SSLError, ConnectionError, TimeoutError):
             return False
 
+    def call_without_reading(self, method, request, times):
+        """Begins the connection with calls of `method` (`Broker/Fetch`), and leaves no window for their answers."""
+        assert self.send(PREFACE + frame(4, payload=b"\x00\x04" + bytes(4)))
+        message = b"\x00" + request.ByteSize().to_bytes(4, "big") + request.SerializeToString()
+        headers = headers_of(f"/newswire.v1.{method}".encode())
+        parts = [message[start : start + 16384] for start in range(0, len(message), 16384)]
+        calls = (frame(1, 4, n, headers) + b"".join(frame(0, 0, n, part) for part in parts) + frame(0, 1, n)
+                 for n in range(1, 2 * times, 2))
+        assert self.send(b"".join(calls))
+
+    def await_headers(self, count):
+        """Waits until as many calls have begun their answers."""
+        begun = set()
+        self.frames_until(lambda found: found[0] == 1 and (begun.add(found[2]) or len(begun) == count))
+
     def frames_until(self, is_last):
         """The received frames as (kind, flags, stream, payload), up to the first for which `is_last` is true."""
         data, found = b"", []

@@ -93,6 +93,9 @@ limits:
   # connections: 10000
   # The maximum size of all requests held in memory. Beyond it, large ones are refused for a while.
   # received-bytes: 128MiB
+  # The memory that open calls may take for the partitions that they name: 1.5 KB for each that a consumer reads.
+  # Beyond it, new calls for more than one partition are refused. Writes are not affected.
+  # call-bytes: 256MiB
 
 shutdown:
   # How long running calls may take to finish when the node stops, before they are aborted.

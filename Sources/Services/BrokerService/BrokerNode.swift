@@ -27,6 +27,7 @@ public final class BrokerNode: NodeService {
   private let directory: LoopBound<ReplicaDirectory>
   private let compactor: Compactor
   private let producerIDs: ProducerIDs
+  private let budget: CallBudget
   private let incarnation: UUID128
   private let running = Mutex<(membership: Membership?, tasks: [Task<Void, Never>])>((nil, []))
 
@@ -82,9 +83,14 @@ public final class BrokerNode: NodeService {
     static let scrubInterval = ConfigurationKey(
       "scrub.interval", .duration(.seconds(1) ... .seconds(365 * 86_400)), default: "7d",
       meaning: "The time between two checks of the same log.")
+    static let callBytes = ConfigurationKey(
+      "limits.call-bytes", .size((8 << 20)...(1 << 40)), default: "256MiB",
+      meaning:
+        "The memory that open calls may take for the partitions that they name: 1.5 KB for each that a consumer reads. "
+        + "Beyond it, new calls for more than one partition are refused. Writes are not affected.")
     static let all: [any ConfigurationSetting] = [
       folders, retention, producers, compactionInterval, compactionRate, compactionMemory, catchUp, scrubBytes,
-      scrubInterval,
+      scrubInterval, callBytes,
     ]
   }
 
@@ -123,6 +129,7 @@ public final class BrokerNode: NodeService {
         keyBytesMax: environment.configuration.value(Keys.compactionMemory)),
       codecs: RecordCodecs(decompress: decompressRecords, compress: compressRecords))
     producerIDs = ProducerIDs(coordinators: coordinators, broker: id)
+    budget = CallBudget(bytesMax: environment.configuration.value(Keys.callBytes))
     var random = SystemRandom()
     incarnation = UUID128(random: &random)
   }
@@ -132,7 +139,7 @@ public final class BrokerNode: NodeService {
     ProcessCalls(incarnation: incarnation).register(on: &router)
     BrokerCalls(
       name: environment.name, listener: listener, view: environment.view, lanes: lanes, channels: channels,
-      folders: folders, health: health, producerIDs: producerIDs, metrics: metrics
+      folders: folders, health: health, producerIDs: producerIDs, budget: budget, metrics: metrics
     ).register(on: &router)
     let (lanes, node) = (lanes, environment.name.short)
     router.stream(NewswireInternalV1.Replication.replicate) { call in ReplicateStream(call, lanes, nodeName: node) }

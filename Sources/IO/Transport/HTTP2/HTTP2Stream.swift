@@ -67,6 +67,8 @@ final class HTTP2Stream {
   var isOpen: Bool { id != 0 }
   /// The number of bytes waiting to be sent.
   var queuedBytes: Int { outbound.count }
+  /// How many of them count towards the memory for queued messages.
+  var chargedBytes: Int { outbound.chargedBytes }
   /// True if the peer has ended its side.
   var isRemoteEnded: Bool { endHasCome }
   /// False while too much is queued. After it has been false, the handler's `writable` is called once that changes.

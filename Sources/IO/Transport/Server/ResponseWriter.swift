@@ -57,7 +57,7 @@ final class ResponseWriterCore {
     guard !isOver else { return continuation.resume(throwing: Status(.cancelled, "the call is over")) }
     sendHeaders(mayCompress: compress)
     call.send(message.head, message.payload, compress: compress)
-    if call.isWritable { continuation.resume() } else { waiting.append(continuation) }
+    if call.isWritable || call.isOver { continuation.resume() } else { waiting.append(continuation) }
   }
 
   /// Resumes tasks that are waiting for room.

@@ -53,7 +53,7 @@ final class ServerCall {
   var requests: MessageDecoder { connection.server.requests }
   /// True once the call has been answered.
   var isOver: Bool { isAnswered }
-  var isWritable: Bool { stream.isWritable }
+  var isWritable: Bool { !isAnswered && stream.isWritable }
   var queuedBytes: Int { stream.queuedBytes }
   /// The call's context, which handlers may keep.
   var context: CallContext {
@@ -153,6 +153,7 @@ final class ServerCall {
     guard head.count + payload.count <= UInt32.max else {
       return fail(Status(.internal, "an answer of \(head.count + payload.count) bytes does not fit a message"))
     }
+    guard admit(head.count + (payload.slice?.count ?? 0)) else { return }
     sendHeaders(mayCompress: compress)
     if compress, announcesGzip, case .bytes(let bytes) = payload {
       do throws(Status) {
@@ -166,9 +167,27 @@ final class ServerCall {
 
   /// Queues a message that consists of `pieces`, uncompressed. It must be smaller than 4 GiB.
   func send(pieces: [ByteSlice]) {
-    guard !isAnswered else { return }
+    guard !isAnswered, admit(pieces.reduce(0) { $0 + $1.count }) else { return }
     sendHeaders()
     stream.send(message: .empty, payload: .none, pieces: pieces, isCompressed: false)
+  }
+
+  /// Ends the call instead of queuing `bytes` more, if its connection has left too much unread. Returns false if it did.
+  ///
+  /// The status is that of a lost connection, because the call may have had its effect.
+  private func admit(_ bytes: Int) -> Bool {
+    guard bytes >= UnreadLimit.answerBytesMin, stream.heedsBudget,
+      let limit = UnreadLimit.ofConnection(whileAllHold: MemoryBudget.queued.heldBytes),
+      let unread = stream.session?.openStreamObjects.reduce(0, { $0 + $1.chargedBytes }), unread > limit
+    else { return true }
+    let status = Status(
+      .unavailable,
+      "the answer was dropped, because \(unread >> 20) MiB of answers are unread on this connection: read or cancel "
+        + "its other calls")
+    fail(status)
+    // The handler is still sending.
+    loop.schedule(after: .zero) { [self, generation] in if self.generation == generation { conclude(.failed(status)) } }
+    return false
   }
 
   /// Ends the call successfully.

@@ -16,6 +16,7 @@ final class BrokerCalls: Sendable {
   let folders: BrokerFolders
   let health: DiskHealth
   let producerIDs: ProducerIDs
+  let budget: CallBudget
   let metrics: BrokerMetrics
   let routing: CallRouting
   /// This node's name in answers.
@@ -25,7 +26,7 @@ final class BrokerCalls: Sendable {
 
   init(
     name: NodeName, listener: String, view: MetadataView, lanes: BrokerLanes, channels: NodeChannels,
-    folders: BrokerFolders, health: DiskHealth, producerIDs: ProducerIDs, metrics: BrokerMetrics
+    folders: BrokerFolders, health: DiskHealth, producerIDs: ProducerIDs, budget: CallBudget, metrics: BrokerMetrics
   ) {
     id = BrokerID(name.number ?? 0)
     self.listener = listener
@@ -35,6 +36,7 @@ final class BrokerCalls: Sendable {
     self.folders = folders
     self.health = health
     self.producerIDs = producerIDs
+    self.budget = budget
     self.metrics = metrics
     nodeName = name.short
     routing = CallRouting(name: nodeName, view: view, channels: channels)
@@ -47,10 +49,10 @@ final class BrokerCalls: Sendable {
     router.unary(API.Broker.produce) { [self] request, call in produce(request, call) }
     router.stream(API.Broker.produceStream) { [self] call in ProduceStream(call, self) }
     router.stream(API.Broker.consume) { [self] call in ConsumeStream(call, self) }
-    router.unary(API.Broker.fetch) { [self] request, call in FetchOperation(request, call, self).start() }
+    router.unary(API.Broker.fetch) { [self] request, call in FetchOperation(call, self).start(request) }
     router.unary(API.Broker.listOffsets) { [self] request, context in try await listOffsets(request, context) }
     router.unary(API.Broker.deleteRecords) { [self] request, context in try await deleteRecords(request, context) }
-    router.unary(API.Broker.describeLogs) { [self] request, _ in try await describeLogs(request) }
+    router.unary(API.Broker.describeLogs) { [self] request, context in try await describeLogs(request, context) }
     router.unary(API.Broker.allocateProducer) { [self] request, context in
       guard request.transactionalID.isEmpty else {
         throw Refusal(.unsupported, "transactions are not supported yet", field: "transactional_id")

@@ -3,9 +3,11 @@ internal import DiskIO
 internal import Messages
 internal import Model
 internal import Node
+internal import Observability
 internal import Partition
 internal import Runtime
 internal import SegmentedLog
+internal import Transport
 
 extension BrokerCalls {
   private static let pageMax = 1000
@@ -13,10 +15,13 @@ extension BrokerCalls {
   private static let segmentsPerPageMax = 50_000
 
   /// `DescribeLogs`: describes the replicas and folders of this broker.
-  func describeLogs(_ request: API.DescribeLogsRequest) async throws -> API.DescribeLogsResponse {
+  func describeLogs(_ request: API.DescribeLogsRequest, _ context: CallContext) async throws -> API.DescribeLogsResponse
+  {
     let size = try pageSize(request.pageSize, max: Self.pageMax)
     let wanted = try wantedPartitions(request.topics)
     let summed = try request.checksum.map { try SumOfRecords($0, wanted) }
+    let share = try budget.admit(wanted?.count ?? metrics.replicas.value, .description, of: context)
+    defer { withExtendedLifetime(share) {} }
     let includesSegments = request.includeSegments
     let lists = await lanes.onAll { lane, completion in
       completion(

@@ -15,10 +15,12 @@ extension BrokerCalls {
   func listOffsets(
     _ request: API.ListOffsetsRequest, _ context: CallContext
   ) async throws -> API.ListOffsetsResponse {
-    let listed = await listElsewhere(request.partitions.prefix(Self.itemsMax), context)
-    let partitions = try await each(request.partitions, context) { [self] item, topic, place in
-      if let answer = listed[item] { return answer }
-      return try await onLeader(
+    let share = try admit(request.partitions.count, context)
+    var listed = await listHere(request.partitions)
+    let elsewhere = await listElsewhere(request.partitions, context)
+    for index in listed.indices where listed[index] == nil { listed[index] = elsewhere[request.partitions[index]] }
+    let partitions = try await each(request.partitions, known: listed, share, context) { [self] item, topic, place in
+      try await onLeader(
         place, context, API.Broker.listOffsets, API.ListOffsetsRequest(partitions: [item]),
         local: { [self] in try await listOffset(item, place, unless: $0) },
         remote: { try $0.partitions.first.orMissing(\.error) })
@@ -33,10 +35,28 @@ extension BrokerCalls {
     return API.ListOffsetsResponse(partitions: partitions)
   }
 
+  /// The answers for first and next offsets of partitions that this broker leads; nil for all other items.
+  private func listHere(_ items: [API.ListOffsetsPartition]) async -> [API.ListedOffset?] {
+    let image = view.image
+    let led = items.enumerated().compactMap { index, item -> (Int, TopicPartition)? in
+      guard let topic = try? image.topic(called: item.topic, id: item.topicID) else { return nil }
+      return (try? topic.state(of: item.partition).leader) == id ? (index, topic.place(item.partition)) : nil
+    }
+    var answers = [API.ListedOffset?](repeating: nil, count: items.count)
+    guard led.count > 1 else { return answers }
+    let found: [[(Int, API.ListedOffset)]] = await lanes.onAll { [lanes] lane, completion in
+      let own = led.filter { lanes.owner(of: $1).loop === lane.loop }
+      completion(
+        own.compactMap { index, place in (try? lane.partition(place).listEnd(items[index])).map { (index, $0) } })
+    }
+    for (index, answer) in found.joined() { answers[index] = answer }
+    return answers
+  }
+
   /// Asks each other broker once for all items whose partitions it leads. Leaves out what is not answered promptly and
   /// without an error: those items then follow their leaders one by one.
   private func listElsewhere(
-    _ items: ArraySlice<API.ListOffsetsPartition>, _ context: CallContext
+    _ items: [API.ListOffsetsPartition], _ context: CallContext
   ) async -> [API.ListOffsetsPartition: API.ListedOffset] {
     guard items.count > 1, routing.mayForward(context) else { return [:] }
     let image = view.image
@@ -62,31 +82,24 @@ extension BrokerCalls {
     _ item: API.ListOffsetsPartition, _ place: TopicPartition, unless givenUp: Latch
   ) async throws -> API.ListedOffset {
     try await lanes.on(place) { partition, completion in
-      let bounds = try partition.state.offsets(isComplete: item.at != .earliest(true))
+      if let listed = try partition.listEnd(item) { return completion(.success(listed)) }
+      let bounds = try partition.state.offsets(isComplete: true)
       let log = partition.log
-      var listed = API.ListedOffset(
-        topic: partition.state.topic.description, topicID: place.topic.bytes, partition: item.partition)
-      func answer(_ offset: Offset, _ epoch: LeaderEpoch?) {
-        listed.offset = offset.rawValue
-        listed.leaderEpoch = (epoch ?? bounds.leaderEpoch).rawValue
-        completion(.success(listed))
-      }
       func found(_ result: Result<TimestampedOffset?, LogFailure>) {
         switch result {
         case .success(let found?):
+          var listed = partition.listed(found.offset, log.epochs.epoch(at: found.offset) ?? bounds.leaderEpoch)
           listed.timestampMs = found.timestamp.rawValue
-          answer(found.offset, log.epochs.epoch(at: found.offset))
-        case .success(nil): completion(.success(listed))
+          completion(.success(listed))
+        case .success(nil): completion(.success(partition.nothingListed))
         case .failure(let failure): completion(.failure(partition.refusal(failure)))
         }
       }
       switch item.at {
-      case .earliest(true): answer(log.logStartOffset, log.epochs.epoch(at: log.logStartOffset))
-      case nil, .latest(true): answer(bounds.limit, nil)
       case .timestampMs(let time):
         log.offset(atOrAfter: Timestamp(time), below: bounds.limit, unless: givenUp, completion: found)
       case .maxTimestamp(true): log.newest(below: bounds.limit, unless: givenUp, completion: found)
-      case .earliest, .latest, .maxTimestamp:
+      case nil, .earliest, .latest, .maxTimestamp:
         throw Refusal(.invalidRequest, "earliest, latest and max_timestamp must be true if set", field: "partitions.at")
       }
     }
@@ -96,7 +109,8 @@ extension BrokerCalls {
   func deleteRecords(
     _ request: API.DeleteRecordsRequest, _ context: CallContext
   ) async throws -> API.DeleteRecordsResponse {
-    let partitions = try await each(request.partitions, context) { [self] item, topic, place in
+    let share = try admit(request.partitions.count, context)
+    let partitions = try await each(request.partitions, share, context) { [self] item, topic, place in
       if topic.name.isInternal, context.callingNode == nil {
         throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only the cluster's nodes delete from it")
       }
@@ -139,18 +153,26 @@ extension BrokerCalls {
 
   // MARK: Items
 
-  /// Processes each item of a call separately and returns the answers in order. Refused items carry their error.
+  private func admit(_ count: Int, _ context: CallContext) throws(Refusal) -> CallBudget.Share? {
+    guard count <= Self.itemsMax else {
+      throw Refusal(.invalidRequest, "more than \(Self.itemsMax) partitions are given", field: "partitions")
+    }
+    return try budget.admit(count, .description, of: context)
+  }
+
+  /// Processes each item of a call separately, unless its answer is `known`, and returns the answers in order. Refused items
+  /// carry their error.
   private func each<Item: Sendable, Answer: Sendable>(
-    _ items: [Item], _ context: CallContext,
+    _ items: [Item], known: [Answer?]? = nil, _ share: CallBudget.Share?, _ context: CallContext,
     _ body: @escaping @Sendable (Item, Topic, TopicPartition) async throws -> Answer,
     refused: @escaping @Sendable (Item, Topic?, Refusal) -> Answer,
     place: @escaping @Sendable (Item) throws -> (Topic, Int32)
   ) async throws -> [Answer] {
-    guard items.count <= Self.itemsMax else {
-      throw Refusal(.invalidRequest, "more than \(Self.itemsMax) partitions are given", field: "partitions")
-    }
+    var answers = known ?? Array(repeating: nil, count: items.count)
+    let tasks = try budget.admit(answers.count { $0 == nil }, .task, of: context, besides: share)
+    defer { withExtendedLifetime((share, tasks)) {} }
     return await withTaskGroup(of: (Int, Answer).self) { group in
-      for (index, item) in items.enumerated() {
+      for (index, item) in items.enumerated() where answers[index] == nil {
         group.addTask(executorPreference: context.loop) {
           var found: Topic?
           do {
@@ -163,7 +185,6 @@ extension BrokerCalls {
           }
         }
       }
-      var answers = [Answer?](repeating: nil, count: items.count)
       for await (index, answer) in group { answers[index] = answer }
       return answers.compactMap(\.self)
     }
@@ -181,6 +202,33 @@ extension BrokerCalls {
     ) { channel, options in
       try await channel.respond(method, request, options: options).map(remote)
     }
+  }
+}
+
+extension LocalPartition {
+  /// The first or the next offset; nil if `item` asks for something else.
+  fileprivate func listEnd(_ item: NewswireV1.ListOffsetsPartition) throws(Refusal) -> NewswireV1.ListedOffset? {
+    switch item.at {
+    case .earliest(true):
+      let epoch = try state.offsets(isComplete: false).leaderEpoch
+      return listed(log.logStartOffset, log.epochs.epoch(at: log.logStartOffset) ?? epoch)
+    case nil, .latest(true):
+      let bounds = try state.offsets(isComplete: true)
+      return listed(bounds.limit, bounds.leaderEpoch)
+    default: return nil
+    }
+  }
+
+  fileprivate var nothingListed: NewswireV1.ListedOffset {
+    NewswireV1.ListedOffset(
+      topic: state.topic.description, topicID: place.topic.bytes, partition: place.partition.rawValue)
+  }
+
+  fileprivate func listed(_ offset: Offset, _ epoch: LeaderEpoch) -> NewswireV1.ListedOffset {
+    var listed = nothingListed
+    listed.offset = offset.rawValue
+    listed.leaderEpoch = epoch.rawValue
+    return listed
   }
 }
 

@@ -77,10 +77,9 @@ struct ConsumePlan: Sendable {
     }
   }
 
-  /// Limits the size of the next answer while memory is short. Batches are sent from their files, or from a few
-  /// buffers of the loop.
-  static func limit(_ bytes: Int, _ wishes: ReadWishes, in context: CallContext) -> Int {
-    !wishes.isStructured || context.hasRoomForLarge ? bytes : min(bytes, bytesMaxWhenShort)
+  /// Limits the size of an answer in memory while that is short.
+  static func limit(_ bytes: Int, in context: CallContext) -> Int {
+    context.hasRoomForLarge ? bytes : min(bytes, bytesMaxWhenShort)
   }
 
   private static func parts(

@@ -12,11 +12,16 @@ final class ConsumeStream: StreamHandler, CursorOwner {
   private typealias API = NewswireV1
   /// The maximum number of partitions being read at once.
   private static let readingMax = 4
+  /// Calls for more partitions begin one after another, with a pause for the loop's other work. 10,000 take 0.2 s.
+  private static let openedAtOnceMax = 100
+  private static let openingPause = Duration.milliseconds(2)
 
   private let call: StreamCall<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>
   private let calls: BrokerCalls
   private let lane: BrokerLane
+  private var waitingPlan: ConsumePlan?
   private var cursors: [ConsumeCursor] = []
+  private var share: CallBudget.Share?
   /// Cursors that may have something to send, in order of their turns.
   private var ready: [ConsumeCursor] = []
   private var relays = ReadRelays()
@@ -48,22 +53,33 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     do throws(Refusal) {
       if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
       let plan = try ConsumePlan(request, lane.image)
-      cursors = plan.partitions.enumerated().map { index, part in
-        ConsumeCursor(part, plan.wishes, calls, call.context, index: index, owner: self)
+      share = try calls.budget.admit(plan.partitions.count + plan.missing.count, .reader, of: call.context)
+      guard plan.partitions.count > Self.openedAtOnceMax else { return open(plan) }
+      waitingPlan = plan
+      lane.largeOpenings.add { [weak self] done in
+        guard let self, let plan = waitingPlan.take() else { return done() }
+        open(plan)
+        call.loop.schedule(after: Self.openingPause, done)
       }
-      for (wanted, refusal) in plan.missing {
-        call.send(
-          API.ConsumeResponse(
-            topic: wanted.topic, topicID: wanted.topicID, partition: wanted.partition ?? 0,
-            error: API.ErrorDetail(refusal)))
-      }
-      // Some clients wait for the headers, and there may be nothing to read for long.
-      call.sendHeaders()
-      openCount = cursors.count
-      for cursor in cursors { cursor.open() }
     } catch {
       finish(Status(error, node: calls.nodeName))
     }
+  }
+
+  private func open(_ plan: ConsumePlan) {
+    cursors = plan.partitions.enumerated().map { index, part in
+      ConsumeCursor(part, plan.wishes, calls, call.context, index: index, owner: self)
+    }
+    for (wanted, refusal) in plan.missing {
+      call.send(
+        API.ConsumeResponse(
+          topic: wanted.topic, topicID: wanted.topicID, partition: wanted.partition ?? 0,
+          error: API.ErrorDetail(refusal)))
+    }
+    // Some clients wait for the headers, and there may be nothing to read for long.
+    call.sendHeaders()
+    openCount = cursors.count
+    for cursor in cursors { cursor.open() }
   }
 
   func onHalfClose() {
@@ -93,8 +109,12 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     while !ready.isEmpty, readingCount < Self.readingMax, call.isWritable, !isOver {
       let cursor = ready.removeFirst()
       readingCount += 1
-      let bytes = ConsumePlan.limit(cursor.wishes.bytesMax, cursor.wishes, in: call.context)
-      if cursor.wishes.isStructured { reserve(bytes) }
+      var bytes = cursor.wishes.bytesMax
+      // Batches are sent from their files, or from a few buffers of the loop.
+      if cursor.wishes.isStructured {
+        bytes = ConsumePlan.limit(bytes, in: call.context)
+        reserve(bytes)
+      }
       cursor.read(bytesMax: bytes)
     }
     isPumping = false
@@ -150,7 +170,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     isOver = true
     reserve(-reservedBytes)
     for cursor in cursors { cursor.close() }
-    cursors = []
+    (waitingPlan, cursors, share) = (nil, [], nil)
     ready = []
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
   }

@@ -20,12 +20,14 @@ final class FetchOperation: CursorOwner {
   /// How long partitions wait for those before them to read first.
   private static let turnsPatience = Duration.milliseconds(200)
 
-  private let request: NewswireV1.FetchRequest
   private let call: UnaryCall<NewswireV1.FetchResponse>
   private let calls: BrokerCalls
   private let lane: BrokerLane
   /// By the index in the request; nil for a partition that was refused at once.
   private var cursors: [ConsumeCursor?] = []
+  private var share: CallBudget.Share?
+  /// Where each partition begins.
+  private var offsets: [Int64] = []
   private var relays = ReadRelays()
   private var answers: [NewswireV1.FetchedPartition] = []
   private var isStructured = false
@@ -40,8 +42,9 @@ final class FetchOperation: CursorOwner {
   private var bytes = 0
   /// The memory reserved for the records in the answer and for those being read.
   private var reservedBytes = 0
+  private var wantedBytes = 0...0
+  /// Less than the caller wants if memory is short, or the answer is full.
   private var bytesMax = 0
-  private var bytesMin = 0
   private var isWaitOver = false
   private var hasFailures = false
   /// True once the answer waits only for silent partitions, and their time is running.
@@ -50,26 +53,23 @@ final class FetchOperation: CursorOwner {
   private var ending: Int?
   private var keptAlive: FetchOperation?
 
-  init(
-    _ request: NewswireV1.FetchRequest, _ call: UnaryCall<NewswireV1.FetchResponse>, _ calls: BrokerCalls
-  ) {
-    self.request = request
+  init(_ call: UnaryCall<NewswireV1.FetchResponse>, _ calls: BrokerCalls) {
     self.call = call
     self.calls = calls
     lane = calls.lanes.here(call.loop)
   }
 
-  func start() {
+  func start(_ request: NewswireV1.FetchRequest) {
     calls.metrics.fetchRequests.add()
     do throws(Refusal) {
       if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
-      try begin()
+      try begin(request)
     } catch {
       call.fail(Status(error, node: calls.nodeName))
     }
   }
 
-  private func begin() throws(Refusal) {
+  private func begin(_ request: NewswireV1.FetchRequest) throws(Refusal) {
     try ConsumePlan.check(partitionCount: request.partitions.count)
     try Refusal.checkLength(of: request.rack, field: "rack")
     guard request.minBytes >= 0 else {
@@ -77,12 +77,14 @@ final class FetchOperation: CursorOwner {
     }
     isStructured = try ConsumePlan.isStructured(request.form)
     bytesMax = try ConsumePlan.bytesMax(request.maxBytes)
-    bytesMin = min(max(1, Int(request.minBytes)), bytesMax)
+    wantedBytes = min(max(1, Int(request.minBytes)), bytesMax)...bytesMax
     let wait = min(request.maxWait?.duration ?? .zero, Self.waitMax)
     guard wait >= .zero else { throw Refusal(.invalidRequest, "max_wait is negative", field: "max_wait") }
+    share = try calls.budget.admit(request.partitions.count, .reader, of: call.context)
 
     keptAlive = self
     call.onCancel = { [weak self] _ in self?.close() }
+    offsets = request.partitions.map(\.offset)
     payloads = request.partitions.map { _ in [] }
     sizes = request.partitions.map { _ in 0 }
     answers = request.partitions.map {
@@ -90,7 +92,7 @@ final class FetchOperation: CursorOwner {
         topic: $0.topic, topicID: $0.topicID, partition: $0.partition, highWatermark: -1, logStartOffset: -1,
         lastStableOffset: -1, nextOffset: $0.offset)
     }
-    cursors = request.partitions.indices.map { cursor(at: $0) }
+    cursors = request.partitions.indices.map { cursor(at: $0, of: request) }
     isWaitOver = wait == .zero
     if !isWaitOver { after(wait) { $0.endWait() } }
     ending = lane.whenStopping { [weak self] in
@@ -105,7 +107,7 @@ final class FetchOperation: CursorOwner {
     timers.append(call.loop.schedule(after: delay) { [weak self] in self.map(body) })
   }
 
-  private func cursor(at index: Int) -> ConsumeCursor? {
+  private func cursor(at index: Int, of request: NewswireV1.FetchRequest) -> ConsumeCursor? {
     let wanted = request.partitions[index]
     do throws(Refusal) {
       let topic = try lane.image.topic(called: wanted.topic, id: wanted.topicID)
@@ -145,12 +147,21 @@ final class FetchOperation: CursorOwner {
 
   func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay {
     relays.relay(over: channel, wishes) {
-      FetchRelay(channel, wishes, call.context) { [weak self] in self?.room(wishes) ?? 0 }
+      FetchRelay(channel, wishes, call.context) { [weak self] in self?.room ?? 0 }
     }
   }
 
   /// How many more bytes may be read.
-  private func room(_ wishes: ReadWishes) -> Int { ConsumePlan.limit(bytesMax - bytes, wishes, in: call.context) }
+  private var room: Int { bytesMax - bytes }
+
+  /// Makes the answer a small one if memory is short. A single read of batches needs none: it can be sent from its file.
+  private func heedMemory() {
+    guard takesMemory, reading == nil else { return }
+    // An empty answer may have waited for long enough to be a large one again.
+    bytesMax = max(bytes, ConsumePlan.limit(bytes == 0 ? wantedBytes.upperBound : bytesMax, in: call.context))
+  }
+
+  private var takesMemory: Bool { isStructured || answers.count > 1 || wantedBytes.lowerBound > 1 }
 
   // MARK: Turns
 
@@ -162,11 +173,12 @@ final class FetchOperation: CursorOwner {
   private func pump() {
     guard !isPumping else { return }
     isPumping = true
+    heedMemory()
     while reading == nil, keptAlive != nil, bytes < bytesMax, let index = turns.next(), let cursor = cursors[index] {
       guard turns.silent.contains(index) || wantsMore else { continue }
       reading = cursor
-      let next = max(1, min(cursor.wishes.bytesMax - sizes[index], room(cursor.wishes)))
-      if isStructured { reserve(bytes + next) }
+      let next = max(1, min(cursor.wishes.bytesMax - sizes[index], room))
+      if takesMemory { reserve(bytes + next) }
       cursor.read(bytesMax: next)
     }
     isPumping = false
@@ -174,7 +186,7 @@ final class FetchOperation: CursorOwner {
   }
 
   /// True while partitions that have answered are asked again.
-  private var wantsMore: Bool { !isWaitOver && bytes < bytesMin }
+  private var wantsMore: Bool { !isWaitOver && bytes < min(wantedBytes.lowerBound, bytesMax) }
 
   private func reserve(_ bytes: Int) {
     call.context.reserve(bytes - reservedBytes)
@@ -193,7 +205,7 @@ final class FetchOperation: CursorOwner {
       refuse(cursor.index, refusal)
       turns.settle(cursor.index)
     }
-    if isStructured { reserve(bytes) }
+    if takesMemory { reserve(bytes) }
     pump()
   }
 
@@ -238,7 +250,7 @@ final class FetchOperation: CursorOwner {
     hasFailures = true
     guard sizes[index] == 0 else { return }
     answers[index].error = API.ErrorDetail(refusal)
-    answers[index].nextOffset = request.partitions[index].offset
+    answers[index].nextOffset = offsets[index]
     if let start = refusal.metadata["log_start_offset"].flatMap(Int64.init) { answers[index].logStartOffset = start }
     if let end = refusal.metadata["log_end_offset"].flatMap(Int64.init) {
       answers[index].highWatermark = end
@@ -287,16 +299,19 @@ final class FetchOperation: CursorOwner {
     let filled = Array(payloads.joined())
     if isStructured, !filled.isEmpty {
       call.reply(pieces: response.pieces(records: payloads.map { $0.compactMap(\.slice) }))
-    } else if filled.count > 1 {
-      reply(response, joining: filled)
-    } else {
+    } else if filled.count <= 1 {
       response.batches = filled.first ?? .none
       call.reply(response)
+    } else if filled.allSatisfy({ $0.slice != nil }), call.context.hasRoomToPassOn {
+      call.reply(pieces: response.pieces(batches: filled.compactMap(\.slice)))
+    } else {
+      reply(response, joining: filled)
     }
   }
 
-  /// Joins the batches. Otherwise, a slow caller would keep all of their files open, or all of the loop's buffers.
+  /// Joins the batches. Otherwise, a slow caller would keep all of their files open, or memory that requests need.
   private func reply(_ response: NewswireV1.FetchResponse, joining batches: [Payload]) {
+    call.context.reserve(bytes)
     besideLoop(call.loop) {
       Result { () throws(LogFailure) in
         var response = response
@@ -304,9 +319,12 @@ final class FetchOperation: CursorOwner {
         response.batches = .bytes(ByteSlice(joining: contents))
         return response
       }
-    } completion: { [call, node = calls.nodeName] (result: Result<API.FetchResponse, LogFailure>) in
+    } completion: { [call, bytes, node = calls.nodeName] (result: Result<API.FetchResponse, LogFailure>) in
+      call.context.reserve(-bytes)
       switch result {
       case .success(let response): call.reply(response)
+      // Another fetch verifies the files anew, and reports damage for its own partition.
+      case .failure(.damaged): call.fail(Status(.unavailable, "a log has changed while it was being read: fetch again"))
       case .failure(let failure): call.fail(Status(failure.refusal("fetch"), node: node))
       }
     }
@@ -315,7 +333,7 @@ final class FetchOperation: CursorOwner {
   private func close() {
     reserve(0)
     for cursor in cursors { cursor?.close() }
-    cursors = []
+    (cursors, share) = ([], nil)
     reading = nil
     for timer in timers { timer.cancel() }
     timers = []

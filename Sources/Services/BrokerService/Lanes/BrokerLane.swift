@@ -55,6 +55,8 @@ final class BrokerLane {
   var writtenBytes = 0
   var replayPace = ReplayPace()
   let readAhead = ReadAhead()
+  /// `Consume` calls for many partitions that wait to begin.
+  let largeOpenings = Turns(atOnce: 1)
   let produceSpares = ProduceSpares()
   var replicationSpares = ReplicationSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)
