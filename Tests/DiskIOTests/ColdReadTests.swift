@@ -49,9 +49,11 @@ struct ColdReadTests {
 
   /// Reads as a consumer does, and tells whether that took the reading thread.
   private func read(
-    _ log: TestLog, from offset: Int64, bytesMax: Int, below limit: Int64, _ hint: BatchPlace? = nil
+    _ log: TestLog, from offset: Int64, bytesMax: Int, below limit: Int64, _ hint: BatchPlace? = nil,
+    cached: [String] = []
   ) async throws -> (isLookUp: Bool, read: LogRead?) {
     try await log.answers { log, completion in
+      bringIntoCache(cached)
       switch try log.read(from: Offset(offset), bytesMax: bytesMax, below: Offset(limit), hint: hint, check: .atOnce) {
       case .read(let read): completion(.success((false, read)))
       case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
@@ -114,10 +116,10 @@ struct ColdReadTests {
     try await writing.close()
     // File systems without a disk cannot read without waiting, and leave every search to the thread.
     guard try forget(bench.file(Self.segment)) else { return }
-    _ = FileManager.default.contents(atPath: bench.file(Self.segment))
+    let files = [Self.segment, "00000000000000000000.index"].map { bench.file($0) }
     let log = try await bench.open(folder)
-    func needsThread(_ offset: Int64) async throws -> Bool {
-      let (isLookUp, found) = try await read(log, from: offset, bytesMax: 1, below: 100)
+    func needsThread(_ offset: Int64, isCached: Bool = true) async throws -> Bool {
+      let (isLookUp, found) = try await read(log, from: offset, bytesMax: 1, below: 100, cached: isCached ? files : [])
       #expect(try found?.batches.contents().array == stamped(content, offset))
       return isLookUp
     }
@@ -125,7 +127,8 @@ struct ColdReadTests {
     _ = try await needsThread(50)
     for offset: Int64 in [0, 1, 37, 99] { #expect(try await !needsThread(offset)) }
     let putOff = try await log.get { log in
-      try (0..<1000).count { _ in
+      bringIntoCache(files)
+      return try (0..<1000).count { _ in
         if case .lookUp = try log.read(from: Offset(60), bytesMax: 1, below: Offset(100), check: .atOnce) {
           true
         } else {
@@ -135,7 +138,7 @@ struct ColdReadTests {
     }
     #expect((700..<1000).contains(putOff), "one tick has time for only some searches")
     // A small file may be read back before the loop looks again.
-    if bytes > 100, try forget(bench.file(Self.segment)) { #expect(try await needsThread(70)) }
+    if bytes > 100, try forget(bench.file(Self.segment)) { #expect(try await needsThread(70, isCached: false)) }
     try await log.close()
   }
 

@@ -1,5 +1,4 @@
 import Bytes
-import Foundation
 import Glibc
 import Model
 import RecordBatch
@@ -136,8 +135,7 @@ struct RotTests {
     let (path, offsets) = (bench.file("00000000000000000000.log"), (Int64(0)..<21).map { $0 % 3 })
     let payloads = try await log.get { log in
       try offsets.compactMap { offset -> Payload? in
-        // Next to other tests, the pages may have been evicted by now.
-        _ = FileManager.default.contents(atPath: path)
+        bringIntoCache([path])
         let answer = try log.read(from: Offset(offset), bytesMax: 1, below: log.writtenEndOffset, check: .atOnce)
         return if case .read(let read) = answer { read.batches } else { nil }
       }

@@ -148,3 +148,9 @@ func openFilesCount(below path: String) throws -> Int {
     return target?.hasPrefix(path) == true
   }
 }
+
+/// Call it right before files have to be in the page cache. Some machines evict idle pages within seconds, and next to
+/// other tests, an `await` can take as long.
+func bringIntoCache(_ paths: [String]) {
+  for path in paths { _ = FileManager.default.contents(atPath: path) }
+}
