@@ -48,7 +48,7 @@ def encode(
 ):
     """Encodes a batch of records. `producer` is its ID, epoch and first sequence number. `wrong` replaces header
     fields (magic, crc, length, count, last_delta, greatest) or `inside`, the bytes of the records."""
-    body = b""
+    body = bytearray()
     for delta, record in enumerate(records):
         stamp = (record.timestamp_ms or timestamp_ms) - timestamp_ms
         inner = b"\0" + varint(stamp) + varint(delta) + blob(record.key) + blob(record.value)
@@ -56,7 +56,7 @@ def encode(
         for name, value in record.headers:
             inner += blob(name.encode()) + blob(value)
         body += varint(len(inner)) + inner
-    body = compress(wrong.get("inside", body))
+    body = compress(wrong.get("inside", bytes(body)))
     greatest = wrong.get("greatest", max((r.timestamp_ms or timestamp_ms) for r in records))
     last = wrong.get("last_delta", len(records) - 1)
     count = wrong.get("count", len(records))
