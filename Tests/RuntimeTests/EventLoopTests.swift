@@ -238,6 +238,24 @@ struct EventLoopTests {
     #expect(monotonicNow() - start >= .milliseconds(20))
   }
 
+  @Test("no timer is early on a loop that never sleeps")
+  func timersOfBusyLoop() async throws {
+    let loop = try EventLoop(name: "busy")
+    loop.start()
+    defer { loop.stop() }
+    @Sendable func spin() { loop.execute(spin) }
+    spin()
+    for _ in 0..<20 {
+      let waited = await withCheckedContinuation { continuation in
+        loop.execute {
+          let start = monotonicNow()
+          loop.schedule(after: .milliseconds(1)) { continuation.resume(returning: monotonicNow() - start) }
+        }
+      }
+      #expect(waited >= .milliseconds(1))
+    }
+  }
+
   @Test("a repeating timer goes on until it is cancelled, also from its own body")
   func repeating() async throws {
     let loop = try EventLoop(name: "repeat")

@@ -6,6 +6,8 @@ public final class LoopTimer {
   private var handle: UnsafeMutablePointer<uv_timer_t>?
   private unowned let loop: EventLoop
   private var body: (() -> Void)?
+  /// The earliest time at which it may fire; nil without a delay.
+  private var due: Instant?
 
   fileprivate init(loop: EventLoop, body: @escaping () -> Void) {
     self.loop = loop
@@ -18,6 +20,7 @@ public final class LoopTimer {
     self.handle = handle
     // A running timer retains itself until it is cancelled or fires for the last time.
     handle.pointee.data = Unmanaged.passRetained(self).toOpaque()
+    if delay > .zero { due = monotonicNow() + delay }
     let milliseconds = delay > .zero ? roundedUp(delay) + clockLag() : 0
     let interval = repeating.map { max(1, roundedUp($0)) } ?? 0
     must(uv_timer_start(handle, fired, milliseconds, interval), "uv_timer_start")
@@ -54,9 +57,11 @@ public final class LoopTimer {
 
   fileprivate func fire() {
     guard let handle, let body else { return }
-    if uv_timer_get_repeat(handle) == 0 {
-      cancel()
-    }
+    let interval = uv_timer_get_repeat(handle)
+    // libuv counts from the start of a millisecond, so it is early if something else has woken the loop. Adding one to
+    // every delay instead would make all timers of a sleeping loop late.
+    if let due, loop.now < due { return must(uv_timer_start(handle, fired, 1, interval), "uv_timer_start") }
+    if interval == 0 { cancel() }
     loop.timers.isFiring = true
     body()
     loop.timers.isFiring = false
@@ -120,7 +125,8 @@ func closeOwned(_ handle: UnsafeMutablePointer<uv_handle_t>) {
 }
 
 extension EventLoop {
-  /// Calls `body` on this loop after `delay`, with a resolution of one millisecond and never early.
+  /// Calls `body` on this loop after `delay`, never early. Timers that are due within a millisecond of each other fire in
+  /// any order.
   @discardableResult
   public func schedule(after delay: Duration, _ body: @escaping () -> Void) -> LoopTimer {
     precondition(isCurrent, "not on loop \(name)")
