@@ -137,6 +137,14 @@ def test_a_folder_in_use_is_a_plain_error(dev):
     assert "another 'newswire dev' is using" in ended.text()
 
 
+def test_a_node_that_cannot_start_is_a_plain_error(dev, tmp_path):
+    (tmp_path / "data/coordinator-1").mkdir(parents=True)
+    (tmp_path / "data/coordinator-1/data").touch()
+    ended = dev()
+    assert ended.process.wait(60) == 1
+    assert "see its log" in ended.text() and "CONTINUATION MISUSE" not in ended.text()
+
+
 def test_a_node_that_dies_is_started_again(dev):
     cluster = dev().until_ready()
     before = int((cluster.data / "run/broker-1.pid").read_text())

@@ -54,10 +54,15 @@ struct DevRun: Sendable {
     let began = monotonicNow()
     StandardStreams.say("Starting \(plan.nodes.map(\.name).joined(separator: ", ")) in \(folder.path)")
     let watching = Task { await watch() }
-    defer {
-      watching.cancel()
-      forwarding.cancel()
-    }
+    let status = await followWishes(since: began)
+    forwarding.cancel()
+    // Its calls must end before their loop does.
+    watching.cancel()
+    await watching.value
+    return status
+  }
+
+  private func followWishes(since began: Instant) async -> Int32 {
     var living = Set(plan.nodes)
     for await wish in wishes {
       switch wish {
