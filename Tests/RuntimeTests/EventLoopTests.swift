@@ -54,6 +54,25 @@ struct EventLoopTests {
     #expect(try await onLoop(loop) { events.all } == ["timer", "last job"])
   }
 
+  @Test("a job does not wait for all of many tasks that give way")
+  func herd() async throws {
+    let loop = try EventLoop(name: "herd")
+    loop.start()
+    defer { loop.stop() }
+    let events = Journal<String>()
+    let tasks = try await onLoop(loop) {
+      (0..<20).map { _ in
+        Task(executorPreference: loop) {
+          await loop.giveWay()
+          if events.all.isEmpty { loop.execute { events.add("job") } }
+          events.add("task")
+        }
+      }
+    }
+    for task in tasks { await task.value }
+    #expect(try #require(events.all.firstIndex(of: "job")) <= 4)
+  }
+
   @Test("timers that are due again before all have fired hold up no job")
   func timersGiveWay() async throws {
     let loop = try EventLoop(name: "timers")

@@ -69,6 +69,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   private(set) var isEnding = false
   let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
   var timers = TimerPool()
+  private let herd = Turns(atOnce: 1)
 
   // Accessed only by the owner, which calls `start` and `stop`.
   private var pthread = pthread_t()
@@ -126,6 +127,14 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   /// Runs `job` on the loop after all jobs handed over earlier, even when called on the loop itself.
   public func execute(_ job: @escaping @Sendable () -> Void) {
     enqueue(.closure(job))
+  }
+
+  /// Resumes its callers one by one, with the loop's other jobs in between. For tasks on this loop that are woken in
+  /// hundreds, each for long work.
+  public func giveWay() async {
+    await withUnsafeContinuation { continuation in
+      execute { self.herd.add(givingWayOn: self) { continuation.resume() } }
+    }
   }
 
   /// Enqueues a job of an actor or a task.

@@ -10,10 +10,21 @@ public final class Turns {
   /// Creates turns for `count` jobs at a time.
   public init(atOnce count: Int) { freeCount = count }
 
+  /// The number of jobs that have not started.
+  public var waitingCount: Int { waiting.count }
+
   /// Starts `job` in its turn, which may be now.
   public func add(_ job: @escaping Job) {
     waiting.append(job)
     startNext()
+  }
+
+  /// Runs `body` in its turn, which lasts until `loop` has run the jobs that are waiting after `body`.
+  public func add(givingWayOn loop: EventLoop, _ body: @escaping () -> Void) {
+    add { done in
+      body()
+      LoopBound(done, on: loop).enqueue { $0() }
+    }
   }
 
   private func startNext() {

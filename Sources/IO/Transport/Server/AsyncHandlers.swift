@@ -6,15 +6,23 @@ import Runtime
 extension Router {
   /// Adds a unary method, handled by a task on the connection's loop. A thrown `Status` or `Refusal` becomes the
   /// response.
+  ///
+  /// A method `isCostly` if its calls hold much memory while they wait for others. Only a few such calls of a connection
+  /// are handled at a time.
   public mutating func unary<Q: Message, R: Message>(
-    _ method: Method<Q, R>, async handler: @escaping @Sendable (Q, CallContext) async throws -> R
+    _ method: Method<Q, R>, isCostly: Bool = false,
+    async handler: @escaping @Sendable (Q, CallContext) async throws -> R
   ) {
-    unary(method) { request, call in
+    precondition(method.kind == .unary, "\(method.path) is not unary")
+    add(method.path) { call, bytes in
       let answer = AnswerMetadata()
       let context = call.context.answering(with: answer)
-      let bound = LoopBound(call, on: context.loop)
-      let task = Task(executorPreference: context.loop) {
+      let bound = LoopBound(UnaryCall<R>(call), on: context.loop)
+      let task = call.startTask(isCostly: isCostly) {
         do {
+          // Decoded only now, because the encoded request is smaller, and counts towards the budget.
+          let request: Q
+          do throws(MessageError) { request = try Q(decoding: bytes) } catch { throw Status(malformed: error) }
           let response = try await handler(request, context)
           bound.execute { call in
             call.initialMetadata = answer.initial
@@ -30,7 +38,7 @@ extension Router {
           }
         }
       }
-      call.onCancel = { _ in task.cancel() }
+      if let task { call.cancelled = { _ in task.cancel() } }
     }
   }
 
@@ -91,7 +99,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   private let requests: RequestQueue<Request>
   private let writer: ResponseWriterCore
   private let call: ServerCall
-  private var task: Task<Void, Never>?
+  private var task: CallTasks.Handle?
 
   init(
     _ call: ServerCall,
@@ -108,7 +116,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
     let loop = context.loop
     let stream = RequestStream(LoopBound(requests, on: loop))
     let core = LoopBound(writer, on: loop)
-    task = Task(executorPreference: loop) {
+    task = call.startTask {
       do {
         try await body(stream, ResponseWriter(core), context)
         core.execute { $0.finish(.ok) }

@@ -13,7 +13,11 @@ public struct ResponseWriter<Response: Message>: Sendable {
   /// `compress` has an effect only if the caller supports it, and if either the first message or `sendHeaders`
   /// requested it.
   public func write(_ response: Response, compress: Bool = false) async throws {
-    let encoded = response.encoded()
+    try await write(encoded: response.encoded(), compress: compress)
+  }
+
+  /// Like `write`, for a `Response` that is encoded already, and so takes less memory while the caller does not read.
+  public func write(encoded: EncodedMessage, compress: Bool = false) async throws {
     let core = self.core
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in

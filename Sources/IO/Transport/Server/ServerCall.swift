@@ -128,6 +128,16 @@ final class ServerCall {
     abort(Status(refusal, node: connection.facts.node), .deadlineExceeded)
   }
 
+  /// Has a task handle the call, in its turn. Ends the call and returns nil if too many are waiting.
+  func startTask(isCostly: Bool = false, _ body: @escaping @Sendable () async -> Void) -> CallTasks.Handle? {
+    do {
+      return try connection.tasks.add(isCostly: isCostly, body)
+    } catch {
+      fail(Status(error, node: connection.facts.node))
+      return nil
+    }
+  }
+
   // MARK: The answer
 
   /// Sends the headers. Has no effect if they have been sent.

@@ -48,12 +48,12 @@ struct GroupCalls: Sendable {
         try await fetchOffsets(request, shard)
       }
     }
-    router.unary(API.GroupCoordinator.deleteOffsets) { [self] request, context in
+    router.unary(API.GroupCoordinator.deleteOffsets, isCostly: true) { [self] request, context in
       try await onOwner(of: request.group, API.GroupCoordinator.deleteOffsets, request, context) { shard in
         try await deleteOffsets(request, shard)
       }
     }
-    router.unary(API.GroupCoordinator.resetOffsets) { [self] request, context in
+    router.unary(API.GroupCoordinator.resetOffsets, isCostly: true) { [self] request, context in
       try await onOwner(of: request.group, API.GroupCoordinator.resetOffsets, request, context) { shard in
         try await resetOffsets(request, context, shard)
       }
@@ -61,7 +61,7 @@ struct GroupCalls: Sendable {
     router.unary(API.GroupCoordinator.listGroups) { [self] request, context in
       try await listGroups(request, context)
     }
-    router.unary(API.GroupCoordinator.describeGroups) { [self] request, context in
+    router.unary(API.GroupCoordinator.describeGroups, isCostly: true) { [self] request, context in
       try await describeGroups(request, context)
     }
     router.unary(API.GroupCoordinator.deleteGroups) { [self] request, context in

@@ -1,6 +1,7 @@
 public import ClusterMetadata
 internal import Messages
 public import Model
+internal import Runtime
 public import Transport
 
 /// The `newswire.v1.Metadata` service, which every node answers from its own copy of the metadata.
@@ -27,7 +28,7 @@ public struct MetadataCalls: Sendable {
       try describeTopics(request, in: view.image.unlessEmpty())
     }
     router.serverStreaming(NewswireV1.Metadata.watchTopics) { [self] request, writer, context in
-      try await watchTopics(request, listener: listener) { try await writer.write($0) }
+      try await watchTopics(request, listener: listener, writer, on: context.loop)
     }
   }
 
@@ -80,8 +81,8 @@ public struct MetadataCalls: Sendable {
 
   /// Sends everything requested, then every change.
   private func watchTopics(
-    _ request: API.WatchTopicsRequest, listener: String,
-    write: (API.WatchTopicsResponse) async throws -> Void
+    _ request: API.WatchTopicsRequest, listener: String, _ writer: ResponseWriter<API.WatchTopicsResponse>,
+    on loop: EventLoop
   ) async throws {
     guard request.topics.count <= Self.watchedTopicsMax else {
       throw Refusal(.invalidRequest, "more than \(Self.watchedTopicsMax) topics are named", field: "topics")
@@ -90,11 +91,15 @@ public struct MetadataCalls: Sendable {
     if image.cluster == nil { image = try await view.image(after: image.endOffset) }
     var watch = TopicWatch(request: request, listener: listener)
     var isFirst = true
-    while true {
+    while !Task.isCancelled {
       let isOutOfTouch = view.isOutOfTouch
-      for response in watch.news(in: image, isOutOfTouch: isOutOfTouch, isFirst: isFirst) { try await write(response) }
+      let news = watch.news(in: image, isOutOfTouch: isOutOfTouch, isFirst: isFirst).map { $0.encoded() }
+      for message in consume news { try await writer.write(encoded: message) }
       isFirst = false
-      image = try await view.image(after: image.endOffset, wasOutOfTouch: isOutOfTouch)
+      _ = try await view.image(after: image.endOffset, wasOutOfTouch: isOutOfTouch)
+      // A change wakes every watcher, and describing a large topic takes milliseconds.
+      await loop.giveWay()
+      image = view.image
     }
   }
 }

@@ -1,0 +1,56 @@
+import Model
+import Runtime
+
+/// Starts the tasks that handle a connection's calls, in their order. Belongs to the connection's loop.
+///
+/// A few kilobytes can ask for seconds of work. Started together, those tasks would stand before every other job of the
+/// loop, and hold their memory at the same time. So each gives way to what is waiting, and connections take turns.
+final class CallTasks {
+  /// A task that may not have started yet.
+  final class Handle {
+    fileprivate var body: (@Sendable () async -> Void)?
+    fileprivate var task: Task<Void, Never>?
+
+    /// Cancels the task. One that is still waiting never starts.
+    func cancel() {
+      body = nil
+      task?.cancel()
+    }
+  }
+
+  /// How many costly calls are handled at a time.
+  static let costlyMax = 16
+  /// Cancelled calls keep their places, so the number of streams is no bound for those that wait.
+  static let waitingMax = 1 << 15
+
+  private let loop: EventLoop
+  private let starts = Turns(atOnce: 1)
+  private let costly = Turns(atOnce: costlyMax)
+
+  init(_ loop: EventLoop) { self.loop = loop }
+
+  /// Runs `body` as a task in its turn. Throws RESOURCE_EXHAUSTED if too many are waiting.
+  func add(isCostly: Bool, _ body: @escaping @Sendable () async -> Void) throws(Refusal) -> Handle {
+    guard (isCostly ? costly : starts).waitingCount < Self.waitingMax else {
+      throw Refusal(.resourceExhausted, "\(Self.waitingMax) calls of this connection are waiting; try again later")
+    }
+    let handle = Handle()
+    handle.body = body
+    if isCostly { costly.add { done in self.start(handle, then: done) } } else { start(handle, then: nil) }
+    return handle
+  }
+
+  private func start(_ handle: Handle, then done: (() -> Void)?) {
+    starts.add(givingWayOn: loop) { [loop] in
+      guard let body = handle.body.take() else {
+        done?()
+        return
+      }
+      let done = done.map { LoopBound($0, on: loop) }
+      handle.task = Task(executorPreference: loop) {
+        await body()
+        done?.execute { $0() }
+      }
+    }
+  }
+}

@@ -1,0 +1,64 @@
+import Model
+import Runtime
+import Testing
+
+@testable import Transport
+
+@Suite("the tasks of a connection's calls", .timeLimit(.minutes(2)))
+struct CallTasksTests {
+  /// It is never stopped, because cancelled tasks end on it after their test has.
+  private static let loops = Result { try EventLoopGroup(count: 1, name: "tasks") }
+  private let loop: EventLoop
+  private let tasks: LoopBound<CallTasks>
+
+  init() throws {
+    loop = try Self.loops.get().loops[0]
+    tasks = LoopBound(CallTasks(loop), on: loop)
+  }
+
+  @Test("they start in order, in turn with those of other connections, and not once they are cancelled")
+  func order() async throws {
+    let started = Signal<String>()
+    try await tasks.run { [loop] tasks in
+      for (name, tasks) in [("a", tasks), ("b", CallTasks(loop))] {
+        let handles = try (1...4).map { number in try tasks.add(isCostly: false) { started.send("\(name)\(number)") } }
+        handles[2].cancel()
+      }
+    }
+    for name in ["a1", "b1", "a2", "b2", "a4", "b4"] { #expect(try await started.next() == name) }
+  }
+
+  @Test("a costly one waits for the end of another, and holds up no cheap one")
+  func costly() async throws {
+    let started = Signal<String>()
+    let running = try await occupy()
+    try await tasks.run { tasks in
+      try tasks.add(isCostly: true) { started.send("cancelled") }.cancel()
+      _ = try tasks.add(isCostly: true) { started.send("costly") }
+      _ = try tasks.add(isCostly: false) { started.send("cheap") }
+    }
+    #expect(try await started.next() == "cheap")
+    running.execute { $0[0].cancel() }
+    #expect(try await started.next() == "costly")
+    running.execute { for handle in $0 { handle.cancel() } }
+  }
+
+  @Test("only so many wait, even if they have been cancelled")
+  func bound() async throws {
+    let running = try await occupy()
+    try await tasks.run { for _ in 0..<CallTasks.waitingMax { try $0.add(isCostly: true) {}.cancel() } }
+    let refusal = await #expect(throws: Refusal.self) { try await tasks.run { _ = try $0.add(isCostly: true) {} } }
+    #expect(refusal?.reason == .resourceExhausted)
+    running.execute { for handle in $0 { handle.cancel() } }
+  }
+
+  /// Takes every turn for costly calls with a task that runs until it is cancelled.
+  private func occupy() async throws -> LoopBound<[CallTasks.Handle]> {
+    try await tasks.run { [loop] tasks in
+      let handles = try (0..<CallTasks.costlyMax).map { _ in
+        try tasks.add(isCostly: true) { try? await Task.sleep(for: .seconds(3600)) }
+      }
+      return LoopBound(handles, on: loop)
+    }
+  }
+}
