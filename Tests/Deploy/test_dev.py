@@ -93,8 +93,8 @@ def typed(lines):
 def dev(tmp_path):
     started = []
 
-    def start(port_base=None):
-        started.append(Dev(tmp_path / "data", port_base or free_port_base()))
+    def start(port_base=None, arguments=()):
+        started.append(Dev(tmp_path / "data", port_base or free_port_base(), *arguments))
         return started[-1]
 
     yield start
@@ -140,9 +140,11 @@ def test_a_folder_in_use_is_a_plain_error(dev):
 def test_a_node_that_cannot_start_is_a_plain_error(dev, tmp_path):
     (tmp_path / "data/coordinator-1").mkdir(parents=True)
     (tmp_path / "data/coordinator-1/data").touch()
-    ended = dev()
-    assert ended.process.wait(60) == 1
-    assert "see its log" in ended.text() and "CONTINUATION MISUSE" not in ended.text()
+    # It is a race whether a health check is still open at the end.
+    for _ in range(5):
+        ended = dev(arguments=("--brokers", "3", "--no-restart"))
+        assert ended.process.wait(60) == 1
+        assert "see its log" in ended.text() and "CONTINUATION MISUSE" not in ended.text()
 
 
 def test_a_node_that_dies_is_started_again(dev):
