@@ -1,8 +1,6 @@
-"""Hundreds of calls at once that each ask for milliseconds of work. Other connections are served in between.
+"""Hundreds of calls at once that each ask for milliseconds of work. Other connections are served in between."""
 
-Waits are counted in answers, not in seconds: what a call costs depends on the machine.
-"""
-
+import socket
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -11,12 +9,12 @@ from Harness.cluster import Cluster, peak_bytes
 from Harness.http2 import Peer
 from Harness.stubs import broker, coordinator, groups, metadata
 
-CALLS, PARTITIONS = 900, 2000
+CALLS, PARTITIONS = 900, 5000
 WIDE = [{"topic": "wide"}]
 BURSTS = {
     "Metadata/DescribeTopics": ("broker", metadata.DescribeTopicsRequest(topics=WIDE)),
     "Metadata/WatchTopics": ("broker", metadata.WatchTopicsRequest(topics=WIDE)),
-    "Coordinator/DescribeConfigs": ("coordinator", coordinator.DescribeConfigsRequest(topics=WIDE * 100)),
+    "Coordinator/DescribeConfigs": ("coordinator", coordinator.DescribeConfigsRequest(topics=WIDE * 300)),
     "GroupCoordinator/FetchOffsets": ("group-coordinator", groups.FetchOffsetsRequest(group="g", topics=WIDE)),
 }
 
@@ -37,22 +35,21 @@ def test_calls_that_wait_for_brokers_are_handled_a_few_at_a_time(cluster):
     with Peer(cluster, "group-coordinator") as peer:
         request = groups.DescribeGroupsRequest(groups=["g"], include_lag=True)
         peer.call_without_reading("GroupCoordinator/DescribeGroups", request, 300)
-        peer.await_headers(50)
-    # All at once take over 400 MB.
-    assert peak_bytes(cluster.pid("group-coordinator-1")) < 200e6
+        frames = peer.frames_until(lambda frame: frame[0] == 1 and frame[2] > 50)
+    assert not any(kind == 1 and flags & 1 for kind, flags, _, _ in frames), "a call has failed"
+    # All at once take a gigabyte.
+    assert peak_bytes(cluster.pid("group-coordinator-1")) < 300e6
 
 
 @pytest.mark.parametrize("method", BURSTS)
 def test_the_calls_of_one_connection_give_way(cluster, method):
     role, request = BURSTS[method]
-    other, answers = cluster.metadata(role), 0
+    other = cluster.metadata(role)
     other.DescribeCluster(metadata.DescribeClusterRequest(), timeout=60)
     with Peer(cluster, role) as peer, ThreadPoolExecutor() as pool:
         peer.call_without_reading(method, request, CALLS)
         burst = pool.submit(peer.await_headers, CALLS)
-        while not burst.done():
+        for _ in range(12):
             other.DescribeCluster(metadata.DescribeClusterRequest(), timeout=60)
-            answers += 1
-        burst.result()
-    print(f"{answers} answers")
-    assert answers > 15
+        assert not burst.done()
+        peer.socket.shutdown(socket.SHUT_RDWR)

@@ -31,7 +31,7 @@ struct CallTasksTests {
   @Test("a costly one waits for the end of another, and holds up no cheap one")
   func costly() async throws {
     let started = Signal<String>()
-    let running = try await occupy()
+    let running = try await occupy(tasks)
     try await tasks.run { tasks in
       try tasks.add(isCostly: true) { started.send("cancelled") }.cancel()
       _ = try tasks.add(isCostly: true) { started.send("costly") }
@@ -43,17 +43,26 @@ struct CallTasksTests {
     running.execute { for handle in $0 { handle.cancel() } }
   }
 
+  @Test("one client cannot take the turns of a node that forwards its calls")
+  func node() async throws {
+    let (started, tasks) = (Signal<Void>(), LoopBound(CallTasks(loop, isOfNode: true), on: loop))
+    let running = try await occupy(tasks)
+    try await tasks.run { _ = try $0.add(isCostly: true) { started.send() } }
+    try await started.next()
+    running.execute { for handle in $0 { handle.cancel() } }
+  }
+
   @Test("only so many wait, even if they have been cancelled")
   func bound() async throws {
-    let running = try await occupy()
+    let running = try await occupy(tasks)
     try await tasks.run { for _ in 0..<CallTasks.waitingMax { try $0.add(isCostly: true) {}.cancel() } }
     let refusal = await #expect(throws: Refusal.self) { try await tasks.run { _ = try $0.add(isCostly: true) {} } }
     #expect(refusal?.reason == .resourceExhausted)
     running.execute { for handle in $0 { handle.cancel() } }
   }
 
-  /// Takes every turn for costly calls with a task that runs until it is cancelled.
-  private func occupy() async throws -> LoopBound<[CallTasks.Handle]> {
+  /// Takes all of a client's turns for costly calls, with tasks that run until they are cancelled.
+  private func occupy(_ tasks: LoopBound<CallTasks>) async throws -> LoopBound<[CallTasks.Handle]> {
     try await tasks.run { [loop] tasks in
       let handles = try (0..<CallTasks.costlyMax).map { _ in
         try tasks.add(isCostly: true) { try? await Task.sleep(for: .seconds(3600)) }

@@ -2,6 +2,7 @@ import Bytes
 public import Messages
 import Model
 import Runtime
+import Synchronization
 
 extension Router {
   /// Adds a unary method, handled by a task on the connection's loop. A thrown `Status` or `Refusal` becomes the
@@ -18,11 +19,14 @@ extension Router {
       let answer = AnswerMetadata()
       let context = call.context.answering(with: answer)
       let bound = LoopBound(UnaryCall<R>(call), on: context.loop)
+      // It waits encoded, which is smaller and counts towards the budget. It must not count while it is handled.
+      let waiting = Mutex(bytes)
       let task = call.startTask(isCostly: isCostly) {
         do {
-          // Decoded only now, because the encoded request is smaller, and counts towards the budget.
-          let request: Q
-          do throws(MessageError) { request = try Q(decoding: bytes) } catch { throw Status(malformed: error) }
+          let request = try waiting.withLock { bytes in
+            defer { bytes = .empty }
+            do throws(MessageError) { return try Q(decoding: bytes) } catch { throw Status(malformed: error) }
+          }
           let response = try await handler(request, context)
           bound.execute { call in
             call.initialMetadata = answer.initial
@@ -114,17 +118,20 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
       resume: { if call.generation == generation { call.resumeReceiving() } })
     writer = ResponseWriterCore(call, answer)
     let loop = context.loop
-    let stream = RequestStream(LoopBound(requests, on: loop))
+    let queue = LoopBound(requests, on: loop)
     let core = LoopBound(writer, on: loop)
     task = call.startTask {
+      queue.execute { $0.resume() }
       do {
-        try await body(stream, ResponseWriter(core), context)
+        try await body(RequestStream(queue), ResponseWriter(core), context)
         core.execute { $0.finish(.ok) }
       } catch {
         let status = Status(thrown: error, node: context.node)
         core.execute { $0.finish(status) }
       }
     }
+    // Requests stay encoded until the task has started.
+    if task != nil { call.pauseReceiving() }
   }
 
   func messageReceived(_ message: ByteSlice) {

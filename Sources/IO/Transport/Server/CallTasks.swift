@@ -22,12 +22,19 @@ final class CallTasks {
   static let costlyMax = 16
   /// Cancelled calls keep their places, so the number of streams is no bound for those that wait.
   static let waitingMax = 1 << 15
+  /// A node forwards the calls of many clients, so its connection counts as this many.
+  private static let nodeWeight = 16
 
   private let loop: EventLoop
-  private let starts = Turns(atOnce: 1)
-  private let costly = Turns(atOnce: costlyMax)
+  private let starts: Turns
+  private let costly: Turns
 
-  init(_ loop: EventLoop) { self.loop = loop }
+  init(_ loop: EventLoop, isOfNode: Bool = false) {
+    self.loop = loop
+    let weight = isOfNode ? Self.nodeWeight : 1
+    starts = Turns(atOnce: weight)
+    costly = Turns(atOnce: weight * Self.costlyMax)
+  }
 
   /// Runs `body` as a task in its turn. Throws RESOURCE_EXHAUSTED if too many are waiting.
   func add(isCostly: Bool, _ body: @escaping @Sendable () async -> Void) throws(Refusal) -> Handle {

@@ -47,7 +47,7 @@ final class RequestQueue<Request: Message> {
   private var reader: CheckedContinuation<Request?, any Error>?
   private var state = End.open
   private let pause: () -> Void
-  private let resume: () -> Void
+  let resume: () -> Void
 
   init(pause: @escaping () -> Void, resume: @escaping () -> Void) {
     self.pause = pause

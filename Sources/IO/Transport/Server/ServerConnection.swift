@@ -9,7 +9,7 @@ final class ServerConnection: HTTP2ConnectionOwner {
   /// The trailers of the last successful call, because most calls have the same.
   private var latestTrailers: (metadata: Metadata, block: HeaderBlock)?
   let deadlines: CallDeadlines
-  private(set) lazy var tasks = CallTasks(facts.loop)
+  private(set) lazy var tasks = CallTasks(facts.loop, isOfNode: facts.peer?.authority == .node)
 
   init(server: ServerLoop, router: Router, facts: ConnectionFacts) {
     self.server = server
