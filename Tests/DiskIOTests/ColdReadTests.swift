@@ -1,9 +1,11 @@
 import Bytes
-import DiskIO
 import Foundation
 import Model
 import SegmentedLog
+import Synchronization
 import Testing
+
+@testable import DiskIO
 
 @Suite("Reading what is not in memory")
 struct ColdReadTests {
@@ -31,30 +33,16 @@ struct ColdReadTests {
     return pages.count { $0 & 1 == 1 } * page
   }
 
-  private func look(_ log: TestLog) async throws -> (isLookUp: Bool, bytes: [UInt8]) {
-    try await log.answers { log, completion in
-      switch try log.read(from: Offset(0), bytesMax: 1 << 20, below: log.writtenEndOffset) {
-      case .read(let read): completion(.success((false, try read.batches.contents().array)))
-      case .lookUp(let search):
-        log.look(up: search) { result in
-          completion(
-            Result { () throws(LogFailure) in
-              (true, try result.get().map { (read) throws(LogFailure) in try read.batches.contents().array } ?? [])
-            })
-        }
-      case .nothing, .outOfRange: completion(.success((false, [])))
-      }
-    }
-  }
-
   /// Reads as a consumer does, and tells whether that took the reading thread.
   private func read(
     _ log: TestLog, from offset: Int64, bytesMax: Int, below limit: Int64, _ hint: BatchPlace? = nil,
     cached: [String] = []
   ) async throws -> (isLookUp: Bool, read: LogRead?) {
     try await log.answers { log, completion in
-      bringIntoCache(cached)
-      switch try log.read(from: Offset(offset), bytesMax: bytesMax, below: Offset(limit), hint: hint, check: .atOnce) {
+      let answer = try whileCached(cached) {
+        try log.read(from: Offset(offset), bytesMax: bytesMax, below: Offset(limit), hint: hint, check: .atOnce)
+      }
+      switch answer {
       case .read(let read): completion(.success((false, read)))
       case .lookUp(let search): log.look(up: search) { completion($0.map { (true, $0) }) }
       case .nothing, .outOfRange: completion(.success((false, nil)))
@@ -70,15 +58,47 @@ struct ColdReadTests {
     let content = try batch(1, bytes: 100_000)
     _ = try await log.append([content, content, content])
     let expected = (0..<3).flatMap { stamped(content, Int64($0)) }
-    let first = try await look(log)
-    #expect(!first.isLookUp && first.bytes == expected)
-    if try forget(bench.file(Self.segment)) {
-      let cold = try await look(log)
-      #expect(cold.isLookUp && cold.bytes == expected)
-      let warm = try await look(log)
-      #expect(!warm.isLookUp && warm.bytes == expected)
+    let path = bench.file(Self.segment)
+    @Sendable func readAll(_ log: PartitionLog) throws(LogFailure) -> LogReadAnswer {
+      try log.read(from: .zero, bytesMax: 1 << 20, below: log.writtenEndOffset)
+    }
+    func bytes(_ answer: LogReadAnswer) throws -> [UInt8]? {
+      if case .read(let read) = answer { try read.batches.contents().array } else { nil }
+    }
+    #expect(try await bytes(log.get { log in try whileCached([path]) { try readAll(log) } }) == expected)
+    if try forget(path) {
+      let (cold, warm): (LogRead?, LogReadAnswer) = try await log.answers { log, completion in
+        guard case .lookUp(let search) = try readAll(log) else { return completion(.success((nil, .nothing))) }
+        // At once, before the system can evict the pages again.
+        log.look(up: search) { cold in completion(Result { () throws(LogFailure) in try (cold.get(), readAll(log)) }) }
+      }
+      #expect(try cold?.batches.contents().array == expected && bytes(warm) == expected)
     }
     try await log.close()
+  }
+
+  @Test("cached bytes are not taken for cold ones when threads compete for the processors")
+  func preempted() throws {
+    let url = FileManager.default.temporaryDirectory.appending(path: "newswire-\(UUID())")
+    try Data(count: 3_000_000).write(to: url)
+    defer { unlink(url.path) }
+    let file = FileReference(descriptor: open(url.path, O_RDONLY)) { close($0) }
+    // It begins inside a large page.
+    let range = FileRange(file: file, offset: 2_000_000, count: 1_000_000)
+    let mistakes = Atomic(0)
+    try whileCached([url.path]) {
+      let threads = DispatchGroup()
+      for _ in 0..<2 * ProcessInfo.processInfo.activeProcessorCount {
+        threads.enter()
+        Thread.detachNewThread {
+          mistakes.add((0..<100_000).count { _ in !SystemCalls.isInMemory(range) }, ordering: .relaxed)
+          threads.leave()
+        }
+      }
+      threads.wait()
+    }
+    let count = mistakes.load(ordering: .relaxed)
+    #expect(count < 5 * ProcessInfo.processInfo.activeProcessorCount)
   }
 
   @Test("a reader that goes on needs no search, and its batches are read once", arguments: [false, true])
@@ -127,12 +147,10 @@ struct ColdReadTests {
     _ = try await needsThread(50)
     for offset: Int64 in [0, 1, 37, 99] { #expect(try await !needsThread(offset)) }
     let putOff = try await log.get { log in
-      bringIntoCache(files)
-      return try (0..<1000).count { _ in
-        if case .lookUp = try log.read(from: Offset(60), bytesMax: 1, below: Offset(100), check: .atOnce) {
-          true
-        } else {
-          false
+      try whileCached(files) {
+        try (0..<1000).count { _ in
+          let answer = try log.read(from: Offset(60), bytesMax: 1, below: Offset(100), check: .atOnce)
+          return if case .lookUp = answer { true } else { false }
         }
       }
     }

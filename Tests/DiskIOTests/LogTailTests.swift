@@ -17,12 +17,15 @@ struct LogTailTests {
   }
 
   private func read(_ log: TestLog, _ offset: Offset, bytesMax: Int = 1 << 20) async throws -> Found? {
-    let answer = try await log.answers { log, completion in
-      log.read(from: offset, bytesMax: bytesMax, below: log.writtenEndOffset, completion: completion)
+    let (answer, isAtOnce): (LogReadAnswer, Bool) = try await log.answers { log, completion in
+      var isAtOnce = true
+      log.read(from: offset, bytesMax: bytesMax, below: log.writtenEndOffset) { completion($0.map { ($0, isAtOnce) }) }
+      isAtOnce = false
     }
     guard case .read(let read) = answer else { return nil }
     let bytes = try read.batches.contents().array
-    guard case .bytes(let slice) = read.batches else {
+    // What the reading thread has fetched from the disk comes in memory too.
+    guard isAtOnce, case .bytes(let slice) = read.batches else {
       return Found(bytes: bytes, isInMemory: false, next: read.nextOffset, storage: nil)
     }
     return Found(

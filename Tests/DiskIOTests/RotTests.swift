@@ -134,12 +134,14 @@ struct RotTests {
     _ = try await log.append(batches)
     let (path, offsets) = (bench.file("00000000000000000000.log"), (Int64(0)..<21).map { $0 % 3 })
     let payloads = try await log.get { log in
-      try offsets.compactMap { offset -> Payload? in
-        bringIntoCache([path])
-        let answer = try log.read(from: Offset(offset), bytesMax: 1, below: log.writtenEndOffset, check: .atOnce)
-        return if case .read(let read) = answer { read.batches } else { nil }
+      try whileCached([path]) {
+        try offsets.compactMap { offset -> Payload? in
+          let answer = try log.read(from: Offset(offset), bytesMax: 1, below: log.writtenEndOffset, check: .atOnce)
+          return if case .read(let read) = answer { read.batches } else { nil }
+        }
       }
     }
+    try #require(payloads.count == offsets.count)
     #expect(try payloads.map { try $0.contents().array } == offsets.map { stamped(batches[Int($0)], $0) })
     #expect(payloads.count { $0.slice != nil } == 16)
 

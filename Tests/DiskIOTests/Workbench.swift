@@ -149,8 +149,15 @@ func openFilesCount(below path: String) throws -> Int {
   }
 }
 
-/// Call it right before files have to be in the page cache. Some machines evict idle pages within seconds, and next to
-/// other tests, an `await` can take as long.
-func bringIntoCache(_ paths: [String]) {
-  for path in paths { _ = FileManager.default.contents(atPath: path) }
+/// Runs `body` with these files in the page cache. Some machines evict pages within seconds, so they are locked there, as
+/// far as the process may lock memory.
+func whileCached<R>(_ paths: [String], _ body: () throws -> R) throws -> R {
+  guard let path = paths.first else { return try body() }
+  let file = try FileHandle(forReadingFrom: URL(filePath: path))
+  let count = try file.readToEnd()?.count ?? 0
+  let mapping = mmap(nil, count, PROT_READ, MAP_SHARED, file.fileDescriptor, 0)
+  try file.close()
+  defer { munmap(mapping, count) }
+  mlock(mapping, count)
+  return try whileCached(Array(paths.dropFirst()), body)
 }

@@ -115,17 +115,22 @@ static int waits_for_disk(int fd, int64_t offset) {
   return preadv2(fd, &part, 1, offset, RWF_NOWAIT) < 0 && errno == EAGAIN;
 }
 
+// The number of pages that these bytes lack in the page cache; negative if the system cannot tell.
+static int64_t missing_pages(int fd, int64_t first, int64_t last) {
+  int64_t page = sysconf(_SC_PAGESIZE);
+  struct { uint64_t offset, count; } range = {(uint64_t)first, (uint64_t)(last - first + 1)};
+  struct { uint64_t cached, dirty, written_back, evicted, recently_evicted; } pages;
+  if (syscall(SYS_cachestat, fd, &range, &pages, 0) != 0) return -1;
+  return last / page - first / page + 1 - (int64_t)pages.cached;
+}
+
 int newswire_is_cached(int fd, int64_t offset, size_t count) {
   if (count == 0) return 1;
   int64_t last = offset + (int64_t)count - 1;
-  int64_t page = sysconf(_SC_PAGESIZE);
-  struct { uint64_t offset, count; } range = {(uint64_t)offset, count};
-  struct { uint64_t cached, dirty, written_back, evicted, recently_evicted; } pages;
-  if (syscall(SYS_cachestat, fd, &range, &pages, 0) == 0) {
-    if (pages.cached < (uint64_t)(last / page - offset / page + 1)) return 0;
-  } else if (waits_for_disk(fd, offset)) {
-    return 0;
-  }
+  int64_t missing = missing_pages(fd, offset, last);
+  // On a busy processor, cachestat now and then overlooks pages, even locked ones (seen with Linux 7.3).
+  if (missing > 0) missing = missing_pages(fd, offset, last);
+  if (missing > 0 || (missing < 0 && waits_for_disk(fd, offset))) return 0;
   // cachestat also counts pages that are still being read. They arrive in order, so checking the last one is enough.
   return !waits_for_disk(fd, last);
 }
