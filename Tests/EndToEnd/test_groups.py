@@ -1,5 +1,7 @@
 """Consumer groups from Python: members share partitions, and commits are kept."""
 
+import os
+import signal
 import subprocess
 import sys
 import time
@@ -10,7 +12,7 @@ import pytest
 from google.protobuf.duration_pb2 import Duration
 
 from Harness import kafka, stubs
-from Harness.cluster import until
+from Harness.cluster import Cluster, until
 from Harness.stubs import broker, groups, types
 
 
@@ -225,6 +227,21 @@ while True:
     until("the partitions of the killed member", all_mine)
     assert session_seconds - 1 < time.monotonic() - killed < session_seconds + 5
     assert [m.member_id for m in describe(cluster, name).members] == [first.id]
+
+
+def test_a_broker_that_restarts_does_not_prolong_a_silent_members_session(tmp_path):
+    """The write that removes the member is the first to meet the log's new leader epoch, and fails."""
+    session = 12
+    settings = {"NEWSWIRE_GROUPS_SESSION_TIMEOUT": f"{session}s", "NEWSWIRE_GROUPS_HEARTBEAT": "1s"}
+    with Cluster(tmp_path, environment=settings) as cluster:
+        cluster.create_topic("news", 2)
+        living, silent = (Member(cluster, "readers", "news") for _ in range(2))
+        settle([living, silent], 2)
+        began = time.monotonic()
+        os.kill(cluster.pid("broker-1"), signal.SIGKILL)
+        time.sleep(session / 2)
+        settle([living], 2)
+        assert session - 1 < time.monotonic() - began < 2 * session - 1
 
 
 def test_a_static_member_gets_its_partitions_back(cluster, topic, name, refused):

@@ -64,6 +64,18 @@ struct Harness {
     }
   }
 
+  /// Loses the pending writes, and loads the shard again `pause` later, after one attempt that fails.
+  mutating func reload(after pause: Duration = .zero) {
+    (unwritten, writesAtOnce) = ([], true)
+    for _ in 0..<2 {
+      handle(.lost(Refusal(.coordinatorNotAvailable, "the log has another leader")))
+      pass(pause / 2)
+      handle(.opened)
+    }
+    let fence = log[log.count - 1]
+    handle(.recordsReplayed(log.filter { $0 != fence } + [fence]))
+  }
+
   mutating func send(_ request: GroupRequest) -> RequestToken {
     let token = RequestToken(nextToken)
     nextToken += 1

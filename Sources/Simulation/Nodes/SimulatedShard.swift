@@ -12,7 +12,6 @@ final class SimulatedShard {
   let epoch: ShardEpoch
   private unowned let node: GroupCoordinatorProcess
   private let world: World
-  private var topics: GroupTopics
   private var core: GroupShard
   /// Increases with each load; results of earlier loads are ignored.
   private var generation = 0
@@ -36,7 +35,6 @@ final class SimulatedShard {
   init(_ place: TopicPartition, epoch: ShardEpoch, topics: GroupTopics, of node: GroupCoordinatorProcess) {
     self.place = place
     self.epoch = epoch
-    self.topics = topics
     self.node = node
     world = node.world
     core = GroupShard(index: place.partition, epoch: epoch, owner: node.id, topics: topics, policy: Self.policy)
@@ -47,7 +45,6 @@ final class SimulatedShard {
     pending = []
     isWriting = false
     writer = nil
-    core = GroupShard(index: place.partition, epoch: epoch, owner: node.id, topics: topics, policy: Self.policy)
     handle(.opened)
   }
 
@@ -58,7 +55,6 @@ final class SimulatedShard {
   }
 
   func change(_ topics: GroupTopics) {
-    self.topics = topics
     handle(.topicsChanged(topics, deleted: []))
   }
 

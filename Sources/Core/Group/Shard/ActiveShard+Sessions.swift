@@ -15,6 +15,17 @@ extension ActiveShard {
     deadlines.set(.session(key), to: instant + policy.sessionTimeout)
   }
 
+  /// Shortens the member's timeouts to what was left of them, or each reload would let a dead member keep its partitions
+  /// for another session. It has time for one more heartbeat in any case.
+  mutating func resumeTimeouts(of key: MemberKey, _ timeLeft: [Deadline: Duration]) {
+    // A member without a session had been removed, by a write that was lost.
+    let wasRemoved = timeLeft[.session(key)] == nil
+    for kind in [Deadline.session(key), .rebalance(key)] {
+      guard let whole = deadlines[kind], let left = wasRemoved ? .zero : timeLeft[kind] else { continue }
+      deadlines.set(kind, to: min(whole, instant + max(left, policy.heartbeatInterval)))
+    }
+  }
+
   // MARK: - Held heartbeats
 
   /// Holds the reply to a heartbeat until the member's standing changes or the wait is over.

@@ -61,13 +61,14 @@ struct ActiveShard: Sendable {
 
   var nextDeadline: Instant? { deadlines.next }
 
-  /// Starts a new session for every member, as the times of their last heartbeats are unknown.
-  mutating func begin(into effects: inout [GroupShard.Effect]) {
+  /// Starts the members' timeouts. A new owner has no `timeLeft` from before, and gives each a whole session.
+  mutating func begin(timeLeft: [Deadline: Duration]?, into effects: inout [GroupShard.Effect]) {
     for id in table.groupIDs {
       for member in table.groups[id]?.memberIDs ?? [] {
         let key = MemberKey(group: id, member: member)
         renewSession(of: key)
         watchRevocation(of: key)
+        if let timeLeft { resumeTimeouts(of: key, timeLeft) }
       }
       rebalanceIfTopicsChanged(id)
       // Only half of the last member's departure was written. Its offsets would expire as if it had never been there.

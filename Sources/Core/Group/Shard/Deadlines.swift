@@ -30,6 +30,9 @@ struct Deadlines<Key: Hashable & Sendable>: Sendable {
   /// The deadline of `key`.
   subscript(key: Key) -> Instant? { due[key] }
 
+  /// The time from `now` until each deadline.
+  func remaining(at now: Instant) -> [Key: Duration] { due.mapValues { $0 - now } }
+
   /// When to call `takeDue` next: at the next deadline or earlier.
   var next: Instant? { due.isEmpty ? nil : heap.first?.due }
 

@@ -3,12 +3,12 @@ public import Model
 /// The decisions about the groups of one shard, without its owner's clock, log and network.
 ///
 /// Requests are validated against the groups with all pending writes applied. Changes go to the log, and the reply is
-/// sent once they are written. If a write fails, the contents of the log are unknown, so the owner starts over with a
-/// new `GroupShard`.
+/// sent once they are written. If a write fails, the contents of the log are unknown, so the owner opens the shard
+/// again. The members' timeouts stand still meanwhile.
 public struct GroupShard: Sendable {
   /// An event that the shard reacts to.
   public enum Event: Sendable {
-    /// This node now owns the shard. Always the first event.
+    /// This node now owns the shard, or still does after `lost`. Always the first event.
     case opened
     /// The next records of the shard's partition, starting at its beginning.
     case recordsReplayed([GroupRecord])
@@ -40,7 +40,7 @@ public struct GroupShard: Sendable {
     /// Not opened yet, lost, or handling an event.
     case closed(Refusal)
     /// Writing the fence, or reading the records before it. Requests are refused.
-    case loading(GroupTable, GroupTopics)
+    case loading(GroupTable)
     /// Handling requests.
     case active(ActiveShard)
   }
@@ -51,8 +51,10 @@ public struct GroupShard: Sendable {
   public let epoch: ShardEpoch
   private let owner: GroupCoordinatorID
   private let policy: GroupPolicy
-  private let initialTopics: GroupTopics
+  private var topics: GroupTopics
   private var phase: Phase
+  /// What was left of the timeouts when the shard was lost, until it is active again.
+  private var timeLeft: [ActiveShard.Deadline: Duration]?
 
   /// Creates shard `index`, owned by `owner` since `epoch`. `topics` must be at least as new as that epoch.
   public init(
@@ -63,7 +65,7 @@ public struct GroupShard: Sendable {
     self.epoch = epoch
     self.owner = owner
     self.policy = policy
-    initialTopics = topics
+    self.topics = topics
     phase = .closed(Refusal(.notGroupCoordinator, "shard \(index) has not been opened"))
   }
 
@@ -76,7 +78,7 @@ public struct GroupShard: Sendable {
   public var table: GroupTable {
     switch phase {
     case .closed: GroupTable()
-    case .loading(let table, _): table
+    case .loading(let table): table
     case .active(let shard): shard.table
     }
   }
@@ -93,11 +95,12 @@ public struct GroupShard: Sendable {
   public mutating func handle(_ event: Event, at now: Instant, time: Timestamp, into effects: inout [Effect]) {
     switch event {
     case .opened:
-      phase = .loading(GroupTable(), initialTopics)
+      phase = .loading(GroupTable())
       effects.append(.append([.fenced(epoch, by: owner)], WriteID(1)))
     case .recordsReplayed(let records): replay(records, at: now, time: time, into: &effects)
     case .written(let id): withActive { $0.written(upTo: id, into: &effects) }
     case .lost(let refusal):
+      if case .active(let shard) = phase { timeLeft = shard.deadlines.remaining(at: now) }
       withActive { $0.abandon(refusal, into: &effects) }
       phase = .closed(refusal)
     case .requestReceived(let request, let token):
@@ -105,11 +108,8 @@ public struct GroupShard: Sendable {
       if !isActive { effects.append(.reply(token, .failure(refusalWhileInactive))) }
     case .requestCancelled(let token): withActive { $0.cancel(token) }
     case .topicsChanged(let topics, let deleted):
-      if case .loading(let table, _) = phase {
-        phase = .loading(table, topics)
-      } else {
-        withActive { $0.changeTopics(topics, deleted: deleted, at: now, time: time, into: &effects) }
-      }
+      self.topics = topics
+      withActive { $0.changeTopics(topics, deleted: deleted, at: now, time: time, into: &effects) }
     case .timeElapsed: withActive { $0.timeElapsed(at: now, time: time, into: &effects) }
     }
   }
@@ -123,8 +123,8 @@ public struct GroupShard: Sendable {
   private mutating func replay(
     _ records: [GroupRecord], at now: Instant, time: Timestamp, into effects: inout [Effect]
   ) {
-    guard case .loading(var table, let topics) = phase else { return }
-    phase = .loading(GroupTable(), topics)
+    guard case .loading(var table) = phase else { return }
+    phase = .loading(GroupTable())
     for record in records {
       table.apply(record)
       guard case .fenced(let fence, _) = record, fence >= epoch else { continue }
@@ -135,11 +135,11 @@ public struct GroupShard: Sendable {
         return
       }
       var shard = ActiveShard(table: table, topics: topics, policy: policy, at: now, time: time)
-      shard.begin(into: &effects)
+      shard.begin(timeLeft: timeLeft.take(), into: &effects)
       phase = .active(shard)
       return
     }
-    phase = .loading(table, topics)
+    phase = .loading(table)
   }
 
   /// Runs `body` on the active shard in place. Returns false if the shard is not active.

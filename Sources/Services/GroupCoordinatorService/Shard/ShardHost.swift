@@ -15,13 +15,12 @@ final class ShardHost {
 
   private let loop: EventLoop
   private let log: ShardLog
-  private let policy: GroupPolicy
   private let logger: Logger
   private let metrics: GroupCoordinatorMetrics
   private let owner: GroupCoordinatorID
   /// The epoch of this node's ownership.
   let epoch: ShardEpoch
-  private var topics: GroupTopics
+  private let ownedSince = monotonicNow()
   private var core: GroupShard
   /// Incremented with each loading. Results from earlier loadings are ignored.
   private var generation = 0
@@ -41,6 +40,8 @@ final class ShardHost {
   private let loads: LoadNumbers
 
   private static let reloadAfter = Duration.milliseconds(200)
+  /// How long loading may fail at first without a warning: brokers may still be starting, or creating the log.
+  private static let startPatience = Duration.seconds(10)
   /// The maximum number of pending calls, not counting heartbeats that are held until something changes.
   private static let requestsMax = 10_000
   private static let pendingRecordsMax = 100_000
@@ -56,8 +57,6 @@ final class ShardHost {
     self.log = log
     self.epoch = epoch
     self.owner = owner
-    self.topics = topics
-    self.policy = policy
     self.logger = logger
     self.metrics = metrics
     core = GroupShard(index: log.shard, epoch: epoch, owner: owner, topics: topics, policy: policy)
@@ -69,7 +68,6 @@ final class ShardHost {
     (pending, pendingRecordsCount) = ([], 0)
     isWriting = false
     writer = nil
-    core = GroupShard(index: log.shard, epoch: epoch, owner: owner, topics: topics, policy: policy)
     handle(.opened)
   }
 
@@ -110,7 +108,6 @@ final class ShardHost {
 
   /// Applies changes to the cluster's topics.
   func change(_ topics: GroupTopics, deleted: [TopicID]) {
-    self.topics = topics
     handle(.topicsChanged(topics, deleted: deleted))
   }
 
@@ -253,8 +250,9 @@ final class ShardHost {
     // Or `confirm` would fail with it again and again, and put off the loading each time.
     writer = nil
     metrics.reloads.add()
+    let isStarting = !core.isActive && loop.now - ownedSince < Self.startPatience
     logger.once(
-      key: "shard \(log.shard) \(refusal.reason)", .warning, "shard loaded anew",
+      key: "shard \(log.shard) \(refusal.reason)", isStarting ? .debug : .warning, "shard loaded anew",
       ["shard": "\(log.shard)", "cause": "\(refusal.message)"])
     handle(.lost(Refusal(.coordinatorNotAvailable, "shard \(log.shard) is being reloaded: \(refusal.message)")))
     let expected = generation
