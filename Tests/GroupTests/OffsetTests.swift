@@ -55,6 +55,37 @@ struct OffsetTests {
     #expect(try fetch(&harness, [0]) == [5])
   }
 
+  @Test("a reload keeps the numbers of the commits that were written, and only those")
+  func numbersAfterReload() throws {
+    var harness = try Harness()
+    var member = Client("a")
+    try member.beat(&harness)
+    #expect(try commit(&harness, member, [(0, 20)], number: 2) == [nil])
+    harness.writesAtOnce = false
+    for number: Int64 in [4, 5] {
+      let lost = CommitOffsets(
+        group: try GroupID("g"), member: try member.committer,
+        offsets: [.init(place: place(orders, 0), offset: Offset(10 * number))], number: number)
+      _ = harness.send(.commitOffsets(lost))
+    }
+    harness.reload()
+    #expect(try commit(&harness, member, [(0, 10)], number: 1) == [nil])
+    #expect(try fetch(&harness, [0]) == [20])
+    #expect(try commit(&harness, member, [(0, 30)], number: 3) == [nil])
+    #expect(try fetch(&harness, [0]) == [30])
+  }
+
+  @Test("a commit that is refused makes no earlier one late")
+  func numberOfRefusedCommit() throws {
+    var harness = try Harness()
+    var member = Client("a")
+    try member.beat(&harness)
+    let long = String(repeating: "x", count: 5000)
+    #expect(try commit(&harness, member, [(0, 20)], metadata: long, number: 2) == [.invalidRequest])
+    #expect(try commit(&harness, member, [(0, 10)], number: 1) == [nil])
+    #expect(try fetch(&harness, [0]) == [10])
+  }
+
   @Test("a member that begins again under its id counts its commits anew, and those from before are late")
   func commitsOfANewProcess() throws {
     var harness = try Harness()

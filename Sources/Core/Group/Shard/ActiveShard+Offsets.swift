@@ -9,13 +9,13 @@ extension ActiveShard {
       do throws(Refusal) {
         try fence.check(commit.place)
         try checkPlace(commit.place, commit.offset)
-        guard isInTime(commit.place, request) else { return nil }
         guard commit.metadata.utf8.count <= policy.offsetMetadataBytesMax else {
           throw Refusal(
             .invalidRequest,
             "the metadata has \(commit.metadata.utf8.count) bytes; at most \(policy.offsetMetadataBytesMax) are allowed",
             field: "metadata")
         }
+        guard isInTime(commit.place, request) else { return nil }
         let offset = CommittedOffset(
           offset: commit.offset, leaderEpoch: commit.leaderEpoch, metadata: commit.metadata, committedAt: time)
         emit(.offsetCommitted(request.group, commit.place, offset))
@@ -30,9 +30,7 @@ extension ActiveShard {
   private mutating func isInTime(_ place: TopicPartition, _ request: CommitOffsets) -> Bool {
     guard let member = request.member, request.number > 0 else { return true }
     let key = MemberKey(group: request.group, member: member.id)
-    guard request.number >= sessions[key]?.lastCommits[place] ?? 0 else { return false }
-    sessions[key, default: Session()].lastCommits[place] = request.number
-    return true
+    return commitNumbers.admit(request.number, of: key, for: place, in: outbox.comingWrite)
   }
 
   /// The partitions that a commit may include.

@@ -133,6 +133,7 @@ extension ActiveShard {
     emit(.targetRemoved(id, member))
     emit(.memberRemoved(id, member))
     sessions[key] = nil
+    commitNumbers.forget(key)
     deadlines.clear(.session(key))
     deadlines.clear(.rebalance(key))
     deadlines.clear(.hold(key))

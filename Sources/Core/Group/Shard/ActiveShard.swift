@@ -28,14 +28,19 @@ struct ActiveShard: Sendable {
     var isHeld = false
     /// The last reply.
     var told: GroupHeartbeat.Reply?
-    /// The number of its last commit for each partition, if it counts commits.
-    var lastCommits: [TopicPartition: Int64] = [:]
+  }
+
+  /// What is not persisted, but outlasts a reload by the same owner.
+  struct Remains: Sendable {
+    let timeLeft: [Deadline: Duration]
+    let commitNumbers: CommitNumbers
   }
 
   var table: GroupTable
   var topics: GroupTopics
   let policy: GroupPolicy
   var sessions: [MemberKey: Session] = [:]
+  var commitNumbers = CommitNumbers()
   /// The members with a held heartbeat, by its token.
   var held: [RequestToken: MemberKey] = [:]
   var deadlines = Deadlines<Deadline>()
@@ -61,14 +66,15 @@ struct ActiveShard: Sendable {
 
   var nextDeadline: Instant? { deadlines.next }
 
-  /// Starts the members' timeouts. A new owner has no `timeLeft` from before, and gives each a whole session.
-  mutating func begin(timeLeft: [Deadline: Duration]?, into effects: inout [GroupShard.Effect]) {
+  /// Starts the members' timeouts. A new owner has no `remains`, and gives each a whole session.
+  mutating func begin(with remains: Remains?, into effects: inout [GroupShard.Effect]) {
+    if let remains { commitNumbers = remains.commitNumbers }
     for id in table.groupIDs {
       for member in table.groups[id]?.memberIDs ?? [] {
         let key = MemberKey(group: id, member: member)
         renewSession(of: key)
         watchRevocation(of: key)
-        if let timeLeft { resumeTimeouts(of: key, timeLeft) }
+        if let remains { resumeTimeouts(of: key, remains.timeLeft) }
       }
       rebalanceIfTopicsChanged(id)
       // Only half of the last member's departure was written. Its offsets would expire as if it had never been there.
@@ -114,14 +120,16 @@ struct ActiveShard: Sendable {
 
   mutating func written(upTo id: WriteID, into effects: inout [GroupShard.Effect]) {
     outbox.written(upTo: id)
+    commitNumbers.written(upTo: id)
     effects += outbox.takeReady()
   }
 
-  /// Refuses all waiting requests.
-  mutating func abandon(_ refusal: Refusal, into effects: inout [GroupShard.Effect]) {
+  /// Refuses all waiting requests, and returns what the next loading needs.
+  mutating func abandon(_ refusal: Refusal, at now: Instant, into effects: inout [GroupShard.Effect]) -> Remains {
     effects += outbox.takeAll(refusing: refusal)
     effects += held.keys.sorted().map { .reply($0, .failure(refusal)) }
-    held = [:]
+    commitNumbers.undoUnwritten()
+    return Remains(timeLeft: deadlines.remaining(at: now), commitNumbers: commitNumbers)
   }
 
   mutating func cancel(_ token: RequestToken) {

@@ -53,8 +53,8 @@ public struct GroupShard: Sendable {
   private let policy: GroupPolicy
   private var topics: GroupTopics
   private var phase: Phase
-  /// What was left of the timeouts when the shard was lost, until it is active again.
-  private var timeLeft: [ActiveShard.Deadline: Duration]?
+  /// Kept from when the shard is lost until it is active again.
+  private var remains: ActiveShard.Remains?
 
   /// Creates shard `index`, owned by `owner` since `epoch`. `topics` must be at least as new as that epoch.
   public init(
@@ -100,8 +100,7 @@ public struct GroupShard: Sendable {
     case .recordsReplayed(let records): replay(records, at: now, time: time, into: &effects)
     case .written(let id): withActive { $0.written(upTo: id, into: &effects) }
     case .lost(let refusal):
-      if case .active(let shard) = phase { timeLeft = shard.deadlines.remaining(at: now) }
-      withActive { $0.abandon(refusal, into: &effects) }
+      if case .active(var shard) = phase { remains = shard.abandon(refusal, at: now, into: &effects) }
       phase = .closed(refusal)
     case .requestReceived(let request, let token):
       let isActive = withActive { $0.decide(request, token, at: now, time: time, into: &effects) }
@@ -135,7 +134,7 @@ public struct GroupShard: Sendable {
         return
       }
       var shard = ActiveShard(table: table, topics: topics, policy: policy, at: now, time: time)
-      shard.begin(timeLeft: timeLeft.take(), into: &effects)
+      shard.begin(with: remains.take(), into: &effects)
       phase = .active(shard)
       return
     }

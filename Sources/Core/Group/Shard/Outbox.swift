@@ -12,9 +12,12 @@ struct Outbox: Sendable {
   private var lastWrite = WriteID(0)
   private var written = WriteID(0)
 
+  /// The ID that the next write will have.
+  var comingWrite: WriteID { WriteID(lastWrite.rawValue + 1) }
+
   /// Allocates the ID of the next write.
   mutating func nextWrite() -> WriteID {
-    lastWrite = WriteID(lastWrite.rawValue + 1)
+    lastWrite = comingWrite
     return lastWrite
   }
 
