@@ -18,31 +18,35 @@ struct ScrubScheduleTests {
       version: version)
   }
 
+  private func replicas(_ places: [TopicPartition]) -> PartitionMap<Void> {
+    places.reduce(into: PartitionMap()) { $0[$1] = () }
+  }
+
   private func after(_ seconds: Int64) -> Instant { Instant(seconds * 1_000_000_000) }
 
   @Test("every replica in turn, each as a whole, and again only when it is due")
   func turns() {
     var schedule = ScrubSchedule(interval: .seconds(100))
     for (second, place) in places.enumerated() {
-      #expect(schedule.next(among: places, at: after(Int64(second))) == place)
+      #expect(schedule.next(among: replicas(places), at: after(Int64(second))) == place)
       let reached = self.place(7, 70)
       schedule.reached(reached, reading: 70, of: 70)
-      #expect(schedule.next(among: [], at: after(Int64(second))) == place)
+      #expect(schedule.next(among: replicas([]), at: after(Int64(second))) == place)
       #expect(schedule.current?.behind == reached)
       schedule.passed(at: after(Int64(second)))
     }
-    #expect(schedule.next(among: places, at: after(99)) == nil)
-    #expect(schedule.next(among: places, at: after(102)) == places[0])
+    #expect(schedule.next(among: replicas(places), at: after(99)) == nil)
+    #expect(schedule.next(among: replicas(places), at: after(102)) == places[0])
     #expect(schedule.current?.behind == nil)
     schedule.passed(at: after(102))
-    #expect(schedule.next(among: places, at: after(103)) == places[1])
+    #expect(schedule.next(among: replicas(places), at: after(103)) == places[1])
   }
 
   @Test("a pass ends when it has read more than the log held at first, however fast that grows")
   func growing() {
     var schedule = ScrubSchedule(interval: .seconds(100))
     for next in places {
-      #expect(schedule.next(among: places, at: after(0)) == next)
+      #expect(schedule.next(among: replicas(places), at: after(0)) == next)
       for piece in 1...4 {
         #expect(!schedule.hasReadEnough)
         schedule.reached(place(Int64(piece), 100 * piece), reading: 100, of: 300 * piece)
@@ -56,7 +60,7 @@ struct ScrubScheduleTests {
   func beginning() {
     var schedule = ScrubSchedule(interval: .seconds(100), firstShare: 0.5)
     for place in [places[1], places[2], places[0], nil] {
-      #expect(schedule.next(among: places, at: after(0)) == place)
+      #expect(schedule.next(among: replicas(places), at: after(0)) == place)
       schedule.passed(at: after(0))
     }
   }
@@ -64,12 +68,12 @@ struct ScrubScheduleTests {
   @Test("one that is new comes first, and one that is gone is forgotten")
   func changes() {
     var schedule = ScrubSchedule(interval: .seconds(1))
-    #expect(schedule.next(among: [places[1]], at: after(0)) == places[1])
+    #expect(schedule.next(among: replicas([places[1]]), at: after(0)) == places[1])
     schedule.passed(at: after(0))
-    #expect(schedule.next(among: [places[0], places[1]], at: after(50)) == places[0])
+    #expect(schedule.next(among: replicas([places[0], places[1]]), at: after(50)) == places[0])
     schedule.passed(at: after(51))
-    #expect(schedule.next(among: [places[2]], at: after(51)) == places[2])
+    #expect(schedule.next(among: replicas([places[2]]), at: after(51)) == places[2])
     schedule.passed(at: after(51))
-    #expect(schedule.next(among: [places[1]], at: after(51)) == places[1])
+    #expect(schedule.next(among: replicas([places[1]]), at: after(51)) == places[1])
   }
 }

@@ -15,7 +15,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   private var latest = MetadataImage()
   /// The metadata last applied. Kept across registrations until there is newer metadata to apply.
   private var told: (image: MetadataImage, registration: BrokerEpoch)?
-  private var entries: [TopicPartition: Entry] = [:]
+  private var entries = PartitionMap<Entry>()
   private var unplaced: UnplacedReplicas<Log>
   /// The folders that have yet to put aside their copy of a discarded replica.
   private var clearing: [TopicPartition: Set<UUID128>] = [:]

@@ -208,7 +208,7 @@ public final class BrokerNode: NodeService {
         _ = lane.loop.schedule(every: LedSizes.interval) { sizes.note(lane.takeLedSizes()) }
         let retaining = Sweep(lane) { $0.applyRetention() }
         _ = lane.loop.schedule(every: interval) {
-          retaining.begin(lane.places)
+          retaining.begin(lane.partitions.keys)
           lane.forgetProducers(before: Timestamp(wallClock().rawValue - expireAfter.milliseconds))
         }
         let compacting = Sweep(lane) { $0.compactIfDue(by: compactor) }

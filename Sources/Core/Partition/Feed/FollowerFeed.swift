@@ -60,7 +60,7 @@ public struct FollowerFeed: Sendable {
   }
 
   private let limits: Limits
-  private var entries: [TopicPartition: Entry] = [:]
+  private var entries = PartitionMap<Entry>()
   private var live = TurnQueue()
   private var catchUp = TurnQueue()
   /// Partitions with news to send, oldest first.

@@ -25,7 +25,7 @@ extension BrokerCalls {
     let includesSegments = request.includeSegments
     let lists = await lanes.onAll { lane, completion in
       completion(
-        (wanted.map(Array.init) ?? Array(lane.places)).compactMap(lane.replica(of:)).map {
+        (wanted.map(Array.init) ?? Array(lane.partitions.keys)).compactMap(lane.replica(of:)).map {
           $0.description(includesSegments: includesSegments, scrub: lane.scrubber.run(of: $0.place))
         }
           + lane.failedReplicas.filter { wanted?.contains($0.place) ?? true }.map {

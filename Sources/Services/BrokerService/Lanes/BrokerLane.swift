@@ -39,7 +39,8 @@ final class BrokerLane {
   var retryingCursorsCount = 0
   /// A round-robin counter, to choose partitions for records without a key.
   private var turn = 0
-  private var partitions: [TopicPartition: LocalPartition] = [:]
+  /// The replicas on this loop.
+  private(set) var partitions = PartitionMap<LocalPartition>()
   /// Schedules visits of the replicas for which the passing of time matters.
   private var visits = VisitWheel<LocalPartition>()
   /// Replicas whose size or leader may have changed since sizes were last reported.
@@ -167,9 +168,6 @@ final class BrokerLane {
       pause += Self.checkpointPause
     }
   }
-
-  /// The partitions with a replica on this loop.
-  var places: Dictionary<TopicPartition, LocalPartition>.Keys { partitions.keys }
 
   /// The replicas on this loop, sorted by partition.
   var replicas: [LocalPartition] { partitions.values.sorted { $0.place < $1.place } }
@@ -386,7 +384,7 @@ final class BrokerLane {
     replication.close()
     produceSpares.removeAll()
     let closing = replicas
-    partitions = [:]
+    partitions = PartitionMap()
     var left = closing.count
     guard left > 0 else { return completion(true) }
     // A log that waits for room is closed without a sync.

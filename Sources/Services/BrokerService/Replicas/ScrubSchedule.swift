@@ -8,7 +8,7 @@ struct ScrubSchedule {
   /// The share of the replicas that the first round leaves for its end.
   private let firstShare: Double
   /// When the last pass over each replica ended.
-  private var passes: [TopicPartition: Instant] = [:]
+  private var passes = PartitionMap<Instant>()
   /// The replicas due for a pass, the next one last. Sorted once per round instead of for each of thousands.
   private var waiting: [TopicPartition] = []
   /// The replica being scrubbed, how far the pass has got, and how much it may still read (nil before its first read).
@@ -21,22 +21,22 @@ struct ScrubSchedule {
   init(interval: Duration, firstShare: Double = 0) { (self.interval, self.firstShare) = (interval, firstShare) }
 
   /// Returns the replica being scrubbed, or starts with the one that has waited longest.
-  mutating func next(among places: some Collection<TopicPartition>, at now: Instant) -> TopicPartition? {
+  mutating func next(among replicas: PartitionMap<some Any>, at now: Instant) -> TopicPartition? {
     if let current { return current.place }
-    dropGone(places)
-    if waiting.isEmpty { putInOrder(places, now) }
+    dropGone(replicas)
+    if waiting.isEmpty { putInOrder(replicas, now) }
     guard let chosen = waiting.popLast() else { return nil }
     current = (chosen, nil, nil)
     return chosen
   }
 
-  private mutating func dropGone(_ places: some Collection<TopicPartition>) {
-    while let next = waiting.last, !places.contains(next) { waiting.removeLast() }
+  private mutating func dropGone(_ replicas: PartitionMap<some Any>) {
+    while let next = waiting.last, replicas[next] == nil { waiting.removeLast() }
   }
 
-  private mutating func putInOrder(_ places: some Collection<TopicPartition>, _ now: Instant) {
-    passes = places.reduce(into: [:]) { kept, place in kept[place] = passes[place] }
-    waiting = places.filter { place in passes[place].map { now - $0 >= interval } ?? true }
+  private mutating func putInOrder(_ replicas: PartitionMap<some Any>, _ now: Instant) {
+    passes = replicas.keys.reduce(into: PartitionMap()) { kept, place in kept[place] = passes[place] }
+    waiting = replicas.keys.filter { place in passes[place].map { now - $0 >= interval } ?? true }
     waiting.sort { first, second in
       switch (passes[first], passes[second]) {
       case (nil, nil): first > second

@@ -36,7 +36,7 @@ final class Scrubber {
   /// The lane's total of written bytes when the last part was read.
   private var writtenBytes = 0
   /// The progress for each replica.
-  private var runs: [TopicPartition: ScrubRun] = [:]
+  private var runs = PartitionMap<ScrubRun>()
 
   private static let pieceBytes = 1 << 20
   /// The maximum number of replicas without anything to read that are skipped in one go.
@@ -47,7 +47,7 @@ final class Scrubber {
   private static let patience = 8
   /// The pause between two replicas: longer if there are thousands, which should not keep an idle broker busy.
   private var replicaPause: Duration {
-    let count = max(lane.places.count, 1)
+    let count = max(lane.partitions.count, 1)
     return min(settings.interval / (10 * count), .milliseconds(min(max(count / 2, 100), 1000)))
   }
   /// The pause before checking again whether a replica is due.
@@ -76,7 +76,7 @@ final class Scrubber {
   private func readPiece() {
     guard !isStopped else { return }
     for _ in 0..<Self.passedMax {
-      guard let place = schedule.next(among: lane.places, at: lane.loop.now) else {
+      guard let place = schedule.next(among: lane.partitions, at: lane.loop.now) else {
         return goOn(after: idlePause)
       }
       if let partition = lane.replica(of: place), partition.problem == nil, partition.log.state.isLasting,
@@ -154,7 +154,7 @@ final class Scrubber {
     if let current = schedule.current { runs[current.place]?.readBytes = 0 }
     schedule.passed(at: lane.loop.now)
     // Clean up after removed replicas once they outnumber the existing ones.
-    if runs.count > 2 * lane.places.count { runs = runs.filter { lane.replica(of: $0.key) != nil } }
+    if runs.count > 2 * lane.partitions.count { runs.removeAll { lane.replica(of: $0.key) == nil } }
   }
 
   private func perform(_ check: SegmentCheck, of partition: LocalPartition) {

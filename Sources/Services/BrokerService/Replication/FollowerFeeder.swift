@@ -33,7 +33,7 @@ final class FollowerFeeder {
   private let lane: BrokerLane
   private let quota: CatchUpQuota
   private var feed = FollowerFeed()
-  private var fed: [TopicPartition: Fed] = [:]
+  private var fed = PartitionMap<Fed>()
   /// The questions that have not been answered yet.
   private var asking: [TopicPartition: FollowerQuestion] = [:]
   private var effects: [FeedEffect] = []
@@ -101,7 +101,7 @@ final class FollowerFeeder {
     isOver = true
     timer?.timer.cancel()
     timer = nil
-    fed = [:]
+    fed = PartitionMap()
     asking = [:]
     outgoing = []
   }

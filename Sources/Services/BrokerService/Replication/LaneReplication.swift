@@ -30,16 +30,16 @@ final class LaneReplication: DeferredWork {
   // As a follower.
   private var links: [BrokerID: LeaderLink] = [:]
   /// The leader of each replica that follows.
-  private var leaders: [TopicPartition: BrokerID] = [:]
+  private var leaders = PartitionMap<BrokerID>()
 
   // As a leader.
   private var feeders: [ObjectIdentifier: FollowerFeeder] = [:]
   private var feedersCount = 0
-  private var followers: [TopicPartition: [FollowerFeeder]] = [:]
+  private var followers = PartitionMap<[FollowerFeeder]>()
   private var early: [TopicPartition: [EarlyQuestion]] = [:]
   /// Early requests whose partitions have changed their role since, to be asked again.
   private var ripe: [EarlyQuestion] = []
-  private var grown: [TopicPartition: LocalPartition] = [:]
+  private var grown = PartitionMap<LocalPartition>()
   private var due: [FollowerFeeder] = []
   private var isTurnComing = false
 
@@ -119,7 +119,7 @@ final class LaneReplication: DeferredWork {
     isClosed = true
     for link in links.values { link.shut() }
     links = [:]
-    leaders = [:]
+    leaders = PartitionMap()
     for feeder in feeders.values { feeder.outlet.end(Refusal(.shuttingDown, "this broker is stopping")) }
   }
 
@@ -248,7 +248,7 @@ final class LaneReplication: DeferredWork {
         due.append(feeder)
       }
     }
-    grown.removeAll(keepingCapacity: true)
+    grown.removeAll()
     // Those that become due meanwhile wait for the next turn.
     let count = due.count
     for index in 0..<count {

@@ -46,7 +46,7 @@ final class LeaderLink: DeferredWork {
   private let lane: BrokerLane
   private let settings: ReplicationSettings
   private var state = State.closed
-  private var followers: [TopicPartition: Follower] = [:]
+  private var followers = PartitionMap<Follower>()
   /// This process's identity, as sent to the leader.
   private var own: InSyncSet.Member?
   /// The leader's process, its address and the channel to it.
