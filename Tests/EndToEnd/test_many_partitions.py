@@ -96,3 +96,17 @@ def test_logs_that_nobody_asks_to_sync_do_not_keep_their_files_open(cluster):
     until("the topic is known to the broker", lambda: knows(cluster, TOPIC), 60)
     write(cluster, list(range(2 * FILES)))
     until("the partitions rest", lambda: open_files(cluster) < 100)
+
+
+def test_idle_logs_write_their_index_entries_and_close_the_files_again(cluster):
+    partitions = 600
+    cluster.create_topic(TOPIC, partitions, 1)
+    load = ("--topic", TOPIC, "--warm-up", "0", "--records", str(20 * partitions))
+    written = cluster.run("bench", "produce", *load, "--record-bytes", "4200", "--batch-bytes", "5KiB")
+    assert written.returncode == 0, written.stderr
+
+    def indexes():
+        return [path for path in (cluster.data / "broker-1").rglob("*.index") if path.stat().st_size]
+
+    until("entries in every index", lambda: len(indexes()) >= partitions)
+    until("the partitions rest", lambda: open_files(cluster) < 100)

@@ -87,6 +87,7 @@ final class SimulatedHost {
       perform(effect, generation)
     }
     if queue.isEmpty { try performDeferredSync() }
+    if queue.isEmpty { log.effectsEnded() }
   }
 
   private func performDeferredSync() throws {

@@ -38,6 +38,8 @@ struct IndexBuilder: Hashable, Sendable {
     lastTimeEntry = newest?.timestamp
   }
 
+  var pendingBytes: Int { offsetPending.count + timePending.count }
+
   /// Adds the batch at `position` that ends with `lastOffset`.
   mutating func add(lastOffset: Offset, maxTimestamp: Timestamp, position: Int, sizeInBytes: Int) {
     if newest.map({ maxTimestamp > $0.timestamp }) ?? true {

@@ -102,7 +102,7 @@ extension SegmentedLog {
       offsetIndexBytes: segment.offsetIndexBytes - (isActive ? index.offsetPending.count : 0),
       timeIndexBytes: segment.timeIndexBytes - (isActive ? index.timePending.count : 0),
       areIndexesWritten: segment.base < checkpoint.end.segment.base
-        || writtenEnd == end && checkpoint.number == checkpointsCount)
+        || writtenEnd == end && checkpoint.number == checkpointsCount && !isSheddingEntries)
   }
 
   func segmentIndex(containing offset: Offset) -> Int {

@@ -55,6 +55,7 @@ extension ProducerStates {
   init(from reader: inout BodyReader, version: UInt16, endOffset: Offset) throws(LogFailure) {
     self.init()
     let count = try reader.count(bytesEach: Self.producerBytes + Self.batchBytes)
+    var producers: [ProducerID: Producer] = [:]
     for _ in 0..<count {
       let id = ProducerID(try reader.number(Int64.self))
       if version < 6 { _ = try reader.number(UInt8.self) }
@@ -67,6 +68,7 @@ extension ProducerStates {
       else { throw reader.fault("the batches of producer \(id) do not fit together") }
       producers[id] = Producer(batches: batches, lastSeen: lastSeen)
     }
+    self.producers = producers
     if version < 6 { for _ in 0..<(try reader.count(bytesEach: 8)) { _ = try reader.number(Int64.self) } }
     let number = try reader.number(Int64.self)
     writerEpoch = number < 0 ? nil : number

@@ -66,18 +66,41 @@ public struct ProducerStates: Hashable, Sendable {
   static let batchesMax = 64
   /// The maximum number of producers. Beyond it, those that have not written for the longest time are forgotten.
   static let producersMax = 65_536
+  /// More batches than these are not packed, because each verdict on packed ones unpacks them all.
+  private static let packedBatchesMax = 256
   private static let sequenceCount: Int64 = 1 << 31
 
-  var producers: [ProducerID: Producer] = [:]
+  /// The producers are in one of these two: in `packed` from `rest` until they change.
+  private var table: [ProducerID: Producer] = [:]
+  private var packed = PackedNumbers()
+  /// Negative for none. An optional would make every log larger.
+  private var rawWriterEpoch: Int64 = -1
+
+  var producers: [ProducerID: Producer] {
+    get { packed.isEmpty ? table : packed.unpackedProducers() }
+    set { (table, packed) = (newValue, PackedNumbers()) }
+  }
+
   /// The highest epoch of an internal writer, which fences lower ones. Kept even if the writer's batches are truncated:
   /// once an epoch has been issued, all lower ones are over.
-  public internal(set) var writerEpoch: Int64?
+  public internal(set) var writerEpoch: Int64? {
+    get { rawWriterEpoch < 0 ? nil : rawWriterEpoch }
+    set { rawWriterEpoch = newValue ?? -1 }
+  }
 
   /// Creates a state without producers.
   public init() {}
 
   /// The number of known producers.
   public var count: Int { producers.count }
+
+  /// True if both know the same, packed or not.
+  public static func == (lhs: Self, rhs: Self) -> Bool {
+    lhs.producers == rhs.producers && lhs.writerEpoch == rhs.writerEpoch
+  }
+
+  /// Feeds the producers to the hasher.
+  public func hash(into hasher: inout Hasher) { hasher.combine(producers) }
 
   // MARK: Deciding
 
@@ -170,8 +193,9 @@ public struct ProducerStates: Hashable, Sendable {
       return
     }
     guard let batch = Batch(header, at: baseOffset) else { return }
-    producers[stamp.id, default: Producer(lastSeen: now)].wrote(batch, acknowledgedEnd: acknowledgedEnd, now: now)
-    if producers.count > Self.producersMax { forgetOldest() }
+    if !packed.isEmpty { self = unpacked() }
+    table[stamp.id, default: Producer(lastSeen: now)].wrote(batch, acknowledgedEnd: acknowledgedEnd, now: now)
+    if table.count > Self.producersMax { forgetOldest() }
   }
 
   private mutating func forgetOldest() {
@@ -197,16 +221,25 @@ public struct ProducerStates: Hashable, Sendable {
     if let number = earlier.writerEpoch { writerEpoch = max(writerEpoch ?? number, number) }
   }
 
-  /// Frees the room that is kept for more batches.
+  /// Packs the producers of a log that has become idle. Nothing is forgotten.
   mutating func rest() {
-    guard producers.values.contains(where: { $0.batches.capacity > $0.batches.count + 1 }) else { return }
-    producers = producers.mapValues { Producer(batches: $0.batches.map(\.self), lastSeen: $0.lastSeen) }
+    guard !table.isEmpty, table.values.reduce(0, { $0 + $1.batches.count }) <= Self.packedBatchesMax else { return }
+    (table, packed) = ([:], PackedNumbers(producers: table))
+  }
+
+  /// The same state, ready for many lookups.
+  func unpacked() -> Self {
+    var state = self
+    state.producers = producers
+    return state
   }
 
   /// Removes producers that this replica has not received a batch from since `time`.
   public mutating func forget(before time: Timestamp) {
     guard producers.values.contains(where: { $0.lastSeen < time }) else { return }
+    let wasPacked = !packed.isEmpty
     producers = producers.filter { $0.value.lastSeen >= time }
+    if wasPacked { rest() }
   }
 }
 

@@ -103,10 +103,14 @@ public struct SegmentedLog: Sendable {
   var mayHaveRemains = false
   /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed once one has been written.
   var isRemovalPutOff = false
+  /// True from `shedIndexEntries` until `effectsEnded`, as no event tells when the entries are written.
+  public private(set) var isSheddingEntries = false
   var epochFile: EpochFile.State
 
   /// The number of pending index bytes at which they are written to the files.
   static let indexBytesPendingMax = 4096
+  /// The number of pending index bytes that an idle log may keep.
+  private static let indexBytesIdleMax = 128
 
   /// Creates a log from its manifest. Everything up to the checkpoint is durable.
   init(manifest: Manifest, configuration: LogConfiguration) {
@@ -213,7 +217,7 @@ public struct SegmentedLog: Sendable {
       batch, at: place.offset.rawValue, leaderEpoch: leaderEpoch.rawValue)
     noteActive()
     effects.append(.write(at: place, sizeInBytes: batch.sizeInBytes, end: end))
-    if index.offsetPending.count + index.timePending.count >= Self.indexBytesPendingMax { writeIndexes(into: &effects) }
+    if index.pendingBytes >= Self.indexBytesPendingMax { writeIndexes(into: &effects) }
     if bytesSinceCheckpoint >= configuration.checkpointBytes {
       writeCheckpoint(into: &effects)
     } else if sync {
@@ -245,6 +249,19 @@ public struct SegmentedLog: Sendable {
     recent.rest()
     producers.rest()
   }
+
+  /// True if more index entries wait in memory than an idle log should keep.
+  public var hasIndexEntriesToShed: Bool { state == .open && index.pendingBytes > Self.indexBytesIdleMax }
+
+  /// Writes those entries to their files, without a sync. They count from the next checkpoint on.
+  public mutating func shedIndexEntries(into effects: inout [LogEffect]) {
+    guard hasIndexEntriesToShed else { return }
+    isSheddingEntries = true
+    writeIndexes(into: &effects)
+  }
+
+  /// Notes that all effects requested so far have been performed or refused, and their events handled.
+  public mutating func effectsEnded() { isSheddingEntries = false }
 
   // MARK: - Segments
 

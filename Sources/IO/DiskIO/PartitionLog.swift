@@ -421,6 +421,18 @@ public final class PartitionLog {
   /// Closes the log's files until they are needed again, for instance after a scan of the whole log.
   public func letGoOfFiles() { files.forgetAll() }
 
+  /// True if `shedIndexEntries` would free memory. Not on a full disk.
+  public var hasIndexEntriesToShed: Bool { log.hasIndexEntriesToShed && files.reserve.isKept }
+
+  /// True until the entries are written.
+  public var isSheddingEntries: Bool { log.isSheddingEntries }
+
+  /// Writes the index entries that would otherwise wait in memory for the next checkpoint.
+  public func shedIndexEntries() {
+    log.shedIndexEntries(into: &effects)
+    ask()
+  }
+
   /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while. A log
   /// that has to be synced first tells its owner of that, who then calls this again.
   public func rest() {
@@ -449,7 +461,9 @@ public final class PartitionLog {
   func finished(_ outcomes: [DiskOutcome]) {
     handoversCount -= 1
     performed(outcomes)
-    if handoversCount == 0, let idle = whenIdle.take() { idle() }
+    guard handoversCount == 0 else { return }
+    log.effectsEnded()
+    whenIdle.take()?()
   }
 
   func performed(_ outcomes: [DiskOutcome]) {

@@ -277,6 +277,7 @@ final class SimulatedLog {
       ask()
       onProgress?(failure)
       if queue.isEmpty, !isWorking {
+        if log.logEndOffset.rawValue.isMultiple(of: 8) { log.rest() }
         let waiting = whenIdle
         whenIdle = []
         for body in waiting { body() }

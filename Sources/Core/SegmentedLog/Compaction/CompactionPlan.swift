@@ -151,7 +151,7 @@ extension SegmentedLog {
     plannedCleaning = cleaned.lastCleaning + UInt32(parts.count)
     return CompactionPlan(
       parts: parts, logStartOffset: logStartOffset, dirtyStart: cleaned.cleanedEnd, dirtyEnd: end,
-      tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers, rules: rules,
+      tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers.unpacked(), rules: rules,
       retentionAge: configuration.retentionAge, segmentBytesMax: configuration.segmentBytesMax,
       indexBytesMax: configuration.indexBytesMax, indexIntervalBytes: configuration.indexIntervalBytes,
       lastCleaning: cleaned.lastCleaning, version: version, plannedAt: now)

@@ -41,6 +41,8 @@ final class BrokerLane {
   private var turn = 0
   /// The replicas on this loop.
   private(set) var partitions = PartitionMap<LocalPartition>()
+  /// How many logs have shed their index entries in this turn of visits.
+  private var shedCount = 0
   /// Schedules visits of the replicas for which the passing of time matters.
   private var visits = VisitWheel<LocalPartition>()
   /// Replicas whose size or leader may have changed since sizes were last reported.
@@ -81,6 +83,8 @@ final class BrokerLane {
   /// How often memory is freed that a burst has left behind.
   static let restInterval = visitInterval * turnsToRest
   private static let checkpointPause = Duration.milliseconds(25)
+  /// From how many replicas on idle logs shed their index entries, and how many do so in one turn of visits.
+  private static let shedding = (replicasMin: 64, logsPerTurn: 256)
   private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, countMax: 512)
   /// The state of the disks.
   let health: DiskHealth
@@ -127,6 +131,7 @@ final class BrokerLane {
 
   /// Visits the replicas that are due.
   private func visitReplicas() {
+    shedCount = 0
     for partition in visits.takeTurn() where partition.visitTurn == visits.turn {
       guard partitions[partition.place] === partition else { continue }
       metrics.replicaVisits.add()
@@ -135,6 +140,17 @@ final class BrokerLane {
     }
     takeCheckpoints()
     if visits.turn.isMultiple(of: Self.turnsToRest) { rest() }
+  }
+
+  /// Has an idle log write the index entries that it holds in memory, which can be kilobytes. Thousands become idle
+  /// together, so they take turns. Returns true if the log needs another visit for that.
+  func shedIndexEntries(of log: PartitionLog) -> Bool {
+    guard partitions.count >= Self.shedding.replicasMin, log.hasIndexEntriesToShed else { return log.isSheddingEntries }
+    if shedCount < Self.shedding.logsPerTurn {
+      shedCount += 1
+      log.shedIndexEntries()
+    }
+    return true
   }
 
   /// Frees what a burst has left behind. It does so under load too, where that costs next to nothing: otherwise a

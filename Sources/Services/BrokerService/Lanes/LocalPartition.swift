@@ -315,7 +315,12 @@ final class LocalPartition {
     noteBehindCheckpoint(log.bytesSinceCheckpoint)
     var turns = turnsToVisit
     let turnsToRest = max(eventTurn, readTurn) + Self.turnsToRest - lane.visitTurn
-    if turnsToRest > 0 { turns = min(turns ?? .max, turnsToRest) } else if turns != 1 { rest() }
+    if turnsToRest > 0 {
+      turns = min(turns ?? .max, turnsToRest)
+    } else if turns != 1 {
+      rest()
+      if lane.shedIndexEntries(of: log) { turns = 1 }
+    }
     // The work above may already have scheduled a visit.
     if let turns, visitTurn == .max { visitTurn = lane.visit(self, in: turns) }
   }
