@@ -66,6 +66,18 @@ struct ReloadTests {
     #expect(try secondsUntilRemoval() == 20)
   }
 
+  @Test("the time for giving up partitions is whole if the member could not be told")
+  mutating func untoldRevocation() throws {
+    var other = Client("b")
+    try other.beat(&harness)
+    harness.writesAtOnce = false
+    _ = harness.send(.heartbeat(try member.heartbeat()))
+    harness.pass(.seconds(10))
+    harness.log += harness.unwritten.flatMap(\.records)
+    harness.reload()
+    #expect(try secondsUntilRemoval() == 20)
+  }
+
   @Test("partitions that were added meanwhile are assigned")
   mutating func topics() throws {
     harness.handle(.lost(Refusal(.coordinatorNotAvailable, "the log has no leader")))

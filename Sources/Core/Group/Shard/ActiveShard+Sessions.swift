@@ -98,7 +98,9 @@ extension ActiveShard {
   mutating func setAssignment(of key: MemberKey, to assignment: MemberAssignment) {
     guard let before = table.groups[key.group]?.members[key.member]?.assignment, before != assignment else { return }
     emit(.assignmentChanged(key.group, key.member, assignment))
-    if before.pendingRevocation != assignment.pendingRevocation { watchRevocation(of: key) }
+    guard before.pendingRevocation != assignment.pendingRevocation else { return }
+    sessions[key, default: Session()].revokingWrite = outbox.comingWrite
+    watchRevocation(of: key)
   }
 
   /// Starts the member's rebalance timeout, or stops it if it has no partitions to give up.

@@ -28,6 +28,8 @@ struct ActiveShard: Sendable {
     var isHeld = false
     /// The last reply.
     var told: GroupHeartbeat.Reply?
+    /// The write that last changed which partitions the member has to give up. It hears of that only afterwards.
+    var revokingWrite = WriteID(0)
   }
 
   /// What is not persisted, but outlasts a reload by the same owner.
@@ -126,6 +128,7 @@ struct ActiveShard: Sendable {
 
   /// Refuses all waiting requests, and returns what the next loading needs.
   mutating func abandon(_ refusal: Refusal, at now: Instant, into effects: inout [GroupShard.Effect]) -> Remains {
+    for (key, session) in sessions where session.revokingWrite > outbox.written { deadlines.clear(.rebalance(key)) }
     effects += outbox.takeAll(refusing: refusal)
     effects += held.keys.sorted().map { .reply($0, .failure(refusal)) }
     commitNumbers.undoUnwritten()

@@ -11,7 +11,7 @@ struct CommitNumbers: Sendable {
   /// Notes a commit that will be part of `write`. Returns false if it would overwrite a newer one.
   mutating func admit(_ number: Int64, of member: MemberKey, for place: TopicPartition, in write: WriteID) -> Bool {
     let before = last[member]?[place]
-    guard number >= before ?? 0 else { return false }
+    guard number > before ?? 0 else { return number == before }
     last[member, default: [:]][place] = number
     replaced.append((member, place, before, write))
     return true
