@@ -137,7 +137,7 @@ final class LaneReplication: DeferredWork {
     guard let feeder = feeders.removeValue(forKey: ObjectIdentifier(outlet)) else { return }
     feeder.end()
     for (place, others) in followers where others.contains(where: { $0 === feeder }) {
-      followers[place] = others.filter { $0 !== feeder }
+      remove(feeder, fromFollowersOf: place)
     }
     for (place, questions) in early { early[place] = questions.filter { $0.feeder !== feeder } }
   }
@@ -175,9 +175,14 @@ final class LaneReplication: DeferredWork {
 
   private func stop(_ place: TopicPartition, _ feeder: FollowerFeeder) {
     feeder.drop(place)
-    followers[place] = followers[place]?.filter { $0 !== feeder }
+    remove(feeder, fromFollowersOf: place)
     early[place] = early[place]?.filter { $0.feeder !== feeder }
     ripe.removeAll { $0.place == place && $0.feeder === feeder }
+  }
+
+  private func remove(_ feeder: FollowerFeeder, fromFollowersOf place: TopicPartition) {
+    let others = followers[place]?.filter { $0 !== feeder } ?? []
+    followers[place] = others.isEmpty ? nil : others
   }
 
   /// Sends a leader's answer on whether a follower's log agrees with its own.
