@@ -219,6 +219,25 @@ def test_what_a_disk_has_lost_unsynced_and_unnoticed_comes_from_the_others(scrat
         writer.verify()
 
 
+def test_logs_that_become_idle_leave_a_full_disk_alone(scratch):
+    with Cluster(scratch, disk_megabytes=64, environment={"NEWSWIRE_LOOPS": "1"}) as cluster:
+        disk = cluster.disks["broker-2"]
+        if disk.why_not is not None:
+            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        writer, count = cluster.prepare(), 100
+        assert cluster.create_topic("idle", count, 3) is None
+        load = ("--record-bytes", "4200", "--batch-bytes", "5KiB", "--records", str(20 * count))
+        cluster.words("bench", "produce", "--topic", "idle", "--warm-up", "0", *load)
+        disk.fill()
+        writer.write_everywhere(count=3, size=5000)
+        cluster.wait_until_led_elsewhere(2)
+        before = cluster.log("broker-2").read_text().count("log failed")
+        until("index entries on a disk with room", lambda: count / 4 < sum(
+            path.stat().st_size > 0 for path in cluster.folder("broker-1").rglob("*.index")))
+        time.sleep(1)
+        assert cluster.log("broker-2").read_text().count("log failed") - before < count / 4
+
+
 def test_a_full_disk_gives_leadership_away_until_there_is_room(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
         disk = cluster.disks["broker-2"]

@@ -421,8 +421,8 @@ public final class PartitionLog {
   /// Closes the log's files until they are needed again, for instance after a scan of the whole log.
   public func letGoOfFiles() { files.forgetAll() }
 
-  /// True if `shedIndexEntries` would free memory. Not on a full disk.
-  public var hasIndexEntriesToShed: Bool { log.hasIndexEntriesToShed && files.reserve.isKept }
+  /// True if `shedIndexEntries` would free memory.
+  public var hasIndexEntriesToShed: Bool { log.hasIndexEntriesToShed }
 
   /// True until the entries are written.
   public var isSheddingEntries: Bool { log.isSheddingEntries }

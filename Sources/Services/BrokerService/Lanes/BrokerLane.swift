@@ -144,8 +144,9 @@ final class BrokerLane {
 
   /// Has an idle log write the index entries that it holds in memory, which can be kilobytes. Thousands become idle
   /// together, so they take turns. Returns true if the log needs another visit for that.
-  func shedIndexEntries(of log: PartitionLog) -> Bool {
-    guard partitions.count >= Self.shedding.replicasMin, log.hasIndexEntriesToShed else { return log.isSheddingEntries }
+  func shedIndexEntries(of log: PartitionLog, in folder: UUID128) -> Bool {
+    guard partitions.count >= Self.shedding.replicasMin, log.hasIndexEntriesToShed, health.problem(of: folder) == nil
+    else { return log.isSheddingEntries }
     if shedCount < Self.shedding.logsPerTurn {
       shedCount += 1
       log.shedIndexEntries()

@@ -319,7 +319,7 @@ final class LocalPartition {
       turns = min(turns ?? .max, turnsToRest)
     } else if turns != 1 {
       rest()
-      if lane.shedIndexEntries(of: log) { turns = 1 }
+      if lane.shedIndexEntries(of: log, in: folder) { turns = 1 }
     }
     // The work above may already have scheduled a visit.
     if let turns, visitTurn == .max { visitTurn = lane.visit(self, in: turns) }
