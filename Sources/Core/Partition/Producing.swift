@@ -106,13 +106,15 @@ extension Partition {
     var places = Places()
     // The last batch of each producer, noted only when another one follows. Most requests have a single producer.
     var earlier: [ProducerID?: RecordBatchHeader] = [:]
+    var producers = moment.history.producers
+    if request.batches.dropFirst().contains(where: { $0.producer != nil }) { producers = producers.unpacked() }
     for (index, batch) in request.batches.enumerated() {
       var ahead = index > 0 ? request.batches[index - 1] : nil
       if let previous = ahead, previous.producer?.id != batch.producer?.id {
         earlier[previous.producer?.id] = previous
         ahead = earlier[batch.producer?.id]
       }
-      switch moment.history.producers.verdict(on: batch, ahead: ahead) {
+      switch producers.verdict(on: batch, ahead: ahead) {
       case .next:
         let base = log.logEndOffset
         log.logEndOffset = base + Int64(batch.lastOffsetDelta) + 1

@@ -46,6 +46,9 @@ public struct LeaderEpochHistory: Hashable, Sendable {
     if epoch > last.epoch { entries.append(Entry(epoch: epoch, startOffset: offset)) }
   }
 
+  /// Makes room for the first entry. Allocated amid a write's short-lived objects, it would keep their slab from being freed.
+  mutating func reserveFirst() { if entries.isEmpty { entries.reserveCapacity(1) } }
+
   /// Removes the epochs that start at or after `endOffset`.
   public mutating func truncate(to endOffset: Offset) {
     while let last = entries.last, last.startOffset >= endOffset { entries.removeLast() }

@@ -228,7 +228,7 @@ public struct ProducerStates: Hashable, Sendable {
   }
 
   /// The same state, ready for many lookups.
-  func unpacked() -> Self {
+  public func unpacked() -> Self {
     var state = self
     state.producers = producers
     return state
@@ -236,7 +236,7 @@ public struct ProducerStates: Hashable, Sendable {
 
   /// Removes producers that this replica has not received a batch from since `time`.
   public mutating func forget(before time: Timestamp) {
-    guard producers.values.contains(where: { $0.lastSeen < time }) else { return }
+    guard let oldest = packed.oldestLastSeen ?? table.values.lazy.map(\.lastSeen).min(), oldest < time else { return }
     let wasPacked = !packed.isEmpty
     producers = producers.filter { $0.value.lastSeen >= time }
     if wasPacked { rest() }

@@ -118,6 +118,7 @@ public struct SegmentedLog: Sendable {
     rules = LogRules(configuration)
     logStartOffset = manifest.logStartOffset
     epochs = manifest.epochs
+    epochs.reserveFirst()
     producers = manifest.producers
     highWatermark = manifest.logStartOffset
     cleaned = manifest.cleaned
