@@ -20,6 +20,17 @@ struct PlacementTests {
     }
   }
 
+  @Test("all others share the partitions of a broker that fails", arguments: [(3, 6), (4, 120), (9, 900)], [2, 3])
+  func successors(size: (brokers: Int, partitions: Int), factor: Int) {
+    var placement = Placement(brokers: (1...size.brokers).map { PlacementBroker(id: BrokerID(Int32($0))) })
+    let places = (0..<size.partitions).map { _ in placement.place(replicationFactor: factor).map(\.broker) }
+    for led in Dictionary(grouping: places, by: { $0[0] }).values {
+      let shares = Dictionary(grouping: led, by: { $0[1] }).values.map(\.count)
+      #expect(shares.count == size.brokers - 1)
+      #expect(shares.allSatisfy { $0 < 2 * led.count / shares.count })
+    }
+  }
+
   @Test("replicas of a partition lie in different racks where there are enough")
   func racks() {
     let brokers = (1...6).map { PlacementBroker(id: BrokerID(Int32($0)), rack: "r\(($0 - 1) / 2)") }

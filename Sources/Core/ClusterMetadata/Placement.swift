@@ -50,17 +50,18 @@ public struct Placement: Sendable {
   /// brokers.
   public mutating func place(replicationFactor: Int) -> [ReplicaPlace] {
     precondition(replicationFactor >= 1 && replicationFactor <= brokers.count, "too few brokers for a placement")
-    guard
-      let leader = best({ [topicLeaders[$0], brokers[$0].leaderCount, topicReplicas[$0], brokers[$0].replicaCount] })
-    else { return [] }
+    let seats = seats()
+    let leader = best {
+      [topicLeaders[$0], brokers[$0].leaderCount, topicReplicas[$0], brokers[$0].replicaCount, seats[$0]]
+    }
+    guard let leader else { return [] }
     var chosen = [leader]
     while chosen.count < replicationFactor {
       let racks = chosen.map { brokers[$0].rack }
       let next = best { candidate in
         guard !chosen.contains(candidate) else { return nil }
         let rackUses = brokers[candidate].rack.map { rack in racks.count { $0 == rack } } ?? 0
-        // Break ties in order of ID after the leader, so that a leader's partitions do not all have the same followers.
-        let turn = (candidate - leader + brokers.count) % brokers.count
+        let turn = (seats[candidate] - seats[leader] + brokers.count) % brokers.count
         return [rackUses, topicReplicas[candidate], brokers[candidate].replicaCount, turn]
       }
       guard let next else { break }
@@ -69,6 +70,15 @@ public struct Placement: Sendable {
     topicLeaders[leader] += 1
     brokers[leader].leaderCount += 1
     return chosen.map { take($0) }
+  }
+
+  /// Each broker's position in the circle that breaks ties. It changes with every round of leaders, or one neighbor would
+  /// inherit all partitions of a broker that fails. Each circle is used in both directions.
+  private func seats() -> [Int] {
+    let round = brokers.reduce(0) { $0 + $1.leaderCount } / brokers.count
+    var random = Seeded(UInt64(round / 2))
+    let seats = round < 2 ? Array(brokers.indices) : brokers.indices.shuffled(using: &random)
+    return round.isMultiple(of: 2) ? seats : seats.map { (brokers.count - $0) % brokers.count }
   }
 
   /// Places a replica on a broker chosen by the caller.
