@@ -153,7 +153,9 @@ func assignment(
   PartitionAssignment(
     leader: leader.map { BrokerID($0) }, leaderEpoch: LeaderEpoch(epoch),
     partitionEpoch: PartitionEpoch(partitionEpoch), replicas: (1...replicas).map { BrokerID($0) },
-    isr: isr.map { BrokerID($0) })
+    isr: isr.map { BrokerID($0) },
+    candidates: (1...replicas).filter { !isr.contains($0) }.map { .init(broker: BrokerID($0), epoch: BrokerEpoch(200)) }
+  )
 }
 
 func ends(

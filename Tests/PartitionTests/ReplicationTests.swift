@@ -170,6 +170,7 @@ struct LeaderTests {
     #expect(bench.handle(.timeElapsed).proposed == [[1]])
     let answer = PartitionEvent.inSyncSetDecided(leaderEpoch: LeaderEpoch(5), PartitionEpoch(2), [BrokerID(1)])
     #expect(bench.handle(answer).proposed == [])
+    #expect(bench.lead(isr: [1], replicas: 3).proposed == [])
     #expect(bench.handle(.timeElapsed).proposed == [])
     #expect(bench.holds(2, 10).proposed == [[1, 2]])
   }
@@ -201,6 +202,17 @@ struct LeaderTests {
     _ = bench.sync()
     #expect(bench.holds(2, 11).watermarks == [])
     #expect(bench.handle(.inSyncSetRefused(proposal)).watermarks == [])
+  }
+
+  @Test("a follower is proposed only while the metadata has the same process as active", arguments: [[], [201]])
+  func candidates(processes: [Int64]) throws {
+    var bench = try bench()
+    for follower in [2, 3] as [Int32] { _ = bench.holds(follower, 10) }
+    let back = assignment(leader: 1, epoch: 5, partitionEpoch: 9, isr: [1, 2], replicas: 3)
+    var gone = back
+    gone.candidates = processes.map { .init(broker: BrokerID(3), epoch: BrokerEpoch($0)) }
+    #expect(bench.handle(.roleAssigned(gone, as: BrokerEpoch(100))) + bench.handle(.timeElapsed) == [])
+    #expect(bench.handle(.roleAssigned(back, as: BrokerEpoch(100))).proposed == [[1, 2, 3]])
   }
 
   @Test("followers of a log at rest stay in sync when it grows again")

@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Messages
 import Node
 import Observability
@@ -27,6 +28,27 @@ struct IdleReplicaTests {
       try await untilNobodyIsVisited(visits)
       // The leader and the follower are each visited a few times, but no other replica.
       #expect(visits() - before < 100)
+    }
+  }
+
+  @Test("rest while a follower is gone, need no coordinator for their next write, and take the follower back")
+  func withoutFollower() async throws {
+    var options = LocalCluster.Options()
+    options.brokers = 3
+    try await LocalCluster.with(options) { cluster in
+      try await cluster.createTopic("t", partitions: 3)
+      let channel = try await cluster.channel(.broker(1))
+      for partition in Int32(0)..<3 { try await write(to: partition, channel) }
+      await cluster.stop(.broker(3))
+      try await untilNobodyIsVisited(Self.visits(cluster, 2))
+      await cluster.stop(.coordinator(1))
+      for partition in Int32(0)..<3 { try await write(to: partition, channel) }
+      try await cluster.start(.coordinator(1))
+      try await cluster.start(.broker(3))
+      try await until("all are in sync") {
+        let image = try await cluster.view(.broker(1)).image
+        return image.topics(limit: .max).allSatisfy { image.partitions(of: $0).allSatisfy { $1.isr.count == 3 } }
+      }
     }
   }
 

@@ -46,6 +46,8 @@ public struct Leadership: Sendable {
   /// The brokers that have a replica, including this one.
   public private(set) var replicas: [BrokerID]
   private var replicationFactor: Int
+  /// Only these are proposed. Writes wait for a proposed follower, even a dead one, until the coordinator has answered.
+  private var candidates: [InSyncSet.Member]
   /// The first offset not known to be on every in-sync replica. Exclusive.
   ///
   /// `logStartOffset <= highWatermark <= logEndOffset`. Never moves backwards within a leader epoch.
@@ -60,7 +62,7 @@ public struct Leadership: Sendable {
   /// Ordered by offset.
   private var waiting: [Waiting] = []
   private var deletions: [WaitingDeletion] = []
-  private var proposedAt: Instant?
+  private var proposedAt = Instant(0)
   private var refusedAt: Instant?
   /// When the log last grew.
   private var grewAt: Instant
@@ -79,6 +81,7 @@ public struct Leadership: Sendable {
     inSync = InSyncSet(assignment)
     replicas = assignment.replicas
     replicationFactor = assignment.replicationFactor
+    candidates = assignment.candidates
     self.own = own
     self.highWatermark = min(max(highWatermark, log.logStartOffset), log.logEndOffset)
     beganAt = now
@@ -113,7 +116,7 @@ public struct Leadership: Sendable {
   mutating func rest() { if waiting.isEmpty { waiting = [] } }
 
   /// True if the passage of time alone can change the state, because followers may fall behind or catch up.
-  var watchesTime: Bool { replicas.count > 1 || proposedAt != nil }
+  var watchesTime: Bool { replicas.count > 1 || inSync.proposal != nil }
 
   /// Takes over the requests waiting in an earlier leadership of this process. Their records are still in the log.
   mutating func takeOver(_ earlier: Leadership) {
@@ -141,6 +144,7 @@ public struct Leadership: Sendable {
   mutating func change(to assignment: PartitionAssignment) {
     replicas = assignment.replicas
     replicationFactor = assignment.replicationFactor
+    candidates = assignment.candidates
     followers.removeAll { !assignment.replicas.contains($0.broker) }
     givenUp = givenUp.filter { assignment.replicas.contains($0.key) }
     inSync.decided(assignment.isr, in: assignment.partitionEpoch)
@@ -227,14 +231,16 @@ public struct Leadership: Sendable {
     _ log: LogEnds, lagMax: Duration, at now: Instant, into effects: inout [PartitionEffect]
   ) {
     guard mayPropose(at: now) else { return }
-    let fit = replicas.filter { broker in
-      guard let follower = follower(on: broker), !inSync.committed.contains(broker) else { return false }
+    let fit = candidates.filter { candidate in
+      guard let follower = follower(on: candidate.broker), follower.epoch == candidate.epoch,
+        !inSync.committed.contains(candidate.broker)
+      else { return false }
       // Skips followers that would be removed again immediately.
       return follower.isCaughtUp(with: log.logEndOffset, lagMax: lagMax, at: now)
         && follower.held >= max(highWatermark, startOffset) && follower.logStart >= log.logStartOffset
     }
     guard !fit.isEmpty else { return }
-    propose(inSync.committed + fit, at: now, into: &effects)
+    propose(inSync.committed + fit.map(\.broker), at: now, into: &effects)
   }
 
   /// Proposes removing followers that have not been caught up for too long.
@@ -267,8 +273,8 @@ public struct Leadership: Sendable {
 
   /// Repeats a proposal that has not been answered in time.
   mutating func repeatProposal(at now: Instant, into effects: inout [PartitionEffect]) {
-    guard let proposal = inSync.proposal, let proposedAt, now - proposedAt > Self.proposalPatience else { return }
-    self.proposedAt = now
+    guard let proposal = inSync.proposal, now - proposedAt > Self.proposalPatience else { return }
+    proposedAt = now
     effects.append(.proposeInSyncSet(proposal))
   }
 

@@ -24,11 +24,14 @@ public struct PartitionAssignment: Hashable, Sendable {
   public var isr: [BrokerID]
   /// The intended number of replicas. Excludes replicas that are still being added.
   public var replicationFactor: Int
+  /// The replicas outside the in-sync set whose brokers and disks are active. The coordinator would refuse any other.
+  /// This can change within a partition epoch.
+  public var candidates: [InSyncSet.Member]
 
   /// Creates an assignment.
   public init(
     leader: BrokerID?, leaderEpoch: LeaderEpoch, partitionEpoch: PartitionEpoch, replicas: [BrokerID],
-    isr: [BrokerID], replicationFactor: Int? = nil
+    isr: [BrokerID], replicationFactor: Int? = nil, candidates: [InSyncSet.Member] = []
   ) {
     self.replicationFactor = replicationFactor ?? replicas.count
     self.leader = leader
@@ -36,6 +39,7 @@ public struct PartitionAssignment: Hashable, Sendable {
     self.partitionEpoch = partitionEpoch
     self.replicas = replicas
     self.isr = isr
+    self.candidates = candidates
   }
 }
 

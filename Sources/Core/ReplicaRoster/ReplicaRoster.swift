@@ -1,5 +1,6 @@
 internal import ClusterMetadata
 public import Model
+internal import Partition
 internal import SegmentedLog
 
 /// Decides which logs a broker opens, creates, replaces and deletes, so that its replicas match the metadata.
@@ -64,11 +65,15 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     guard let registration, image.broker(id)?.epoch == registration else { return }
     let before = applied
     told = (image, registration)
+    let hasSameBrokers = before?.brokers == image.brokers
     for topic in image.topics(limit: .max) {
       let old = before?.topic(topic.id)
-      guard old != topic else { continue }
+      guard old != topic || !hasSameBrokers else { continue }
       let hasSameSettings = old?.configuration == topic.configuration
-      for (place, state) in image.partitions(of: topic) where !hasSameSettings || old?[place.partition] != state {
+      for (place, state) in image.partitions(of: topic) {
+        let hasSameCandidates =
+          hasSameBrokers || before?.candidates(in: state, for: id) == image.candidates(in: state, for: id)
+        guard !hasSameSettings || !hasSameCandidates || old?[place.partition] != state else { continue }
         if state.hasReplica(on: id) { assign(place, disks) } else { discard(place) }
       }
     }
@@ -82,7 +87,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     guard let told, let topic = told.image.topic(place.topic), let state = topic[place.partition] else { return nil }
     return ReplicaAssignment(
       place: place, topic: topic.name, configuration: topic.configuration, state: state,
-      registration: told.registration, folder: state.folder(on: id))
+      registration: told.registration, folder: state.folder(on: id),
+      candidates: told.image.candidates(in: state, for: id))
   }
 
   // MARK: Replicas come
