@@ -75,6 +75,25 @@ struct OffsetTests {
     #expect(try fetch(&harness, [0]) == [30])
   }
 
+  @Test("a member's numbers end with it only if its removal was written", arguments: [false, true])
+  func numbersAfterRemoval(isWritten: Bool) throws {
+    var harness = try Harness()
+    var member = Client("a")
+    try member.beat(&harness)
+    #expect(try commit(&harness, member, [(0, 20)], number: 2) == [nil])
+    harness.writesAtOnce = false
+    harness.pass(.seconds(46))
+    try #require(!harness.unwritten.isEmpty)
+    if isWritten { harness.log += harness.unwritten.flatMap(\.records) }
+    harness.reload()
+    if isWritten {
+      member = Client("a")
+      try member.beat(&harness)
+    }
+    #expect(try commit(&harness, member, [(0, 10)], number: 1) == [nil])
+    #expect(try fetch(&harness, [0]) == [isWritten ? 10 : 20])
+  }
+
   @Test("a commit that is refused makes no earlier one late")
   func numberOfRefusedCommit() throws {
     var harness = try Harness()

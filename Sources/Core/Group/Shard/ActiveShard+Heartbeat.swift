@@ -42,7 +42,7 @@ extension ActiveShard {
     // Another process may now be using the ID and counting its commits from the start. A new epoch makes late commits
     // from the previous process stale.
     if table.groups[heartbeat.group]?.metadata.epoch == epoch { rebalance(heartbeat.group) }
-    commitNumbers.forget(key)
+    commitNumbers.forget(key, in: outbox.comingWrite)
   }
 
   /// The member's previous state, either under its own ID or under another one with the same instance ID.

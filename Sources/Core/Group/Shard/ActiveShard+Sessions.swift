@@ -135,7 +135,7 @@ extension ActiveShard {
     emit(.targetRemoved(id, member))
     emit(.memberRemoved(id, member))
     sessions[key] = nil
-    commitNumbers.forget(key)
+    commitNumbers.forget(key, in: outbox.comingWrite)
     deadlines.clear(.session(key))
     deadlines.clear(.rebalance(key))
     deadlines.clear(.hold(key))

@@ -71,6 +71,7 @@ struct ActiveShard: Sendable {
   /// Starts the members' timeouts. A new owner has no `remains`, and gives each a whole session.
   mutating func begin(with remains: Remains?, into effects: inout [GroupShard.Effect]) {
     if let remains { commitNumbers = remains.commitNumbers }
+    commitNumbers.keepMembers(of: table)
     for id in table.groupIDs {
       for member in table.groups[id]?.memberIDs ?? [] {
         let key = MemberKey(group: id, member: member)
@@ -148,6 +149,7 @@ struct ActiveShard: Sendable {
     (instant, self.time) = (now, time)
     self.topics = topics
     let gone = Set(deleted)
+    commitNumbers.forget(topics: gone)
     for id in table.groupIDs {
       // Groups may have millions of offsets, and most changes delete no topic.
       let lost = gone.isEmpty ? [] : table.groups[id]?.offsets.keys.filter { gone.contains($0.topic) } ?? []
