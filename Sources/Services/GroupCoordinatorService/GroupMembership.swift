@@ -13,9 +13,10 @@ final class GroupMembershipCalls: MembershipCalls {
   private let coordinators: Channel
   private let incarnation: UUID128
   private let listeners: [ListenerAddress]
-  /// Called whenever a call fails after the lease has expired, because another node may own the shards by then.
+  /// Called now and then while calls fail after the lease has expired, because another node may own the shards by then.
   private let onDoubt: @Sendable () -> Void
-  private let leaseEnd = Mutex<Instant?>(nil)
+  private let lease = Mutex((end: Instant(.max), nextDoubt: Instant(.max)))
+  private static let doubtPauseMax = Duration.seconds(10)
 
   init(
     _ environment: NodeEnvironment, _ coordinators: Channel, incarnation: UUID128, listeners: [ListenerAddress],
@@ -64,11 +65,22 @@ final class GroupMembershipCalls: MembershipCalls {
     let sent = monotonicNow()
     do {
       let response = try await answer(call)
-      leaseEnd.withLock { $0 = sent + .milliseconds(milliseconds(response)) }
+      let end = sent + .milliseconds(milliseconds(response))
+      lease.withLock { $0 = (end, end) }
       return response
     } catch {
-      if let end = leaseEnd.withLock({ $0 }), end <= monotonicNow() { onDoubt() }
+      if takeDoubt(at: monotonicNow()) { onDoubt() }
       throw error
+    }
+  }
+
+  /// True if a doubt is due. Each costs a write to every shard, so they become rarer: a coordinator that works appoints
+  /// other owners soon after the lease's end.
+  private func takeDoubt(at now: Instant) -> Bool {
+    lease.withLock { lease in
+      guard now >= lease.nextDoubt else { return false }
+      lease.nextDoubt = now + min((now - lease.end) / 2, Self.doubtPauseMax)
+      return true
     }
   }
 }

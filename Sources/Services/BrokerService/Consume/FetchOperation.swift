@@ -132,7 +132,9 @@ final class FetchOperation: CursorOwner {
   }
 
   private func openCursors() {
-    turns = FetchTurns(cursors.compactMap { $0?.index })
+    let valid = cursors.compactMap(\.self)
+    let leaderless = valid.filter { lane.image.partition($0.place)?.leader == nil }
+    turns = FetchTurns(valid.map(\.index), leaderless: Set(leaderless.map(\.index)))
     after(Self.turnsPatience) {
       $0.turns.giveUpOrder()
       $0.pump()
@@ -288,6 +290,9 @@ final class FetchOperation: CursorOwner {
 
   private func answerIfEnough() {
     guard keptAlive != nil, !wantsMore || hasFailures else { return }
+    if reading == nil, bytes > 0, turns.awaitsOnlyLeaders {
+      return giveUpSilent(Refusal(.leaderNotAvailable, "the partition has no leader at the moment"))
+    }
     guard reading == nil, turns.silent.isEmpty || bytes >= bytesMax else {
       if !isSilenceTimed { after(Self.silenceMax) { $0.endSilence() } }
       isSilenceTimed = true

@@ -9,11 +9,17 @@ struct FetchTurns {
   /// Silent partitions that are ready before their turn.
   private var early: Set<Int> = []
   private var ready: ArraySlice<Int> = []
+  /// Those that had no leader when the call began. They hold up no others.
+  private let leaderless: Set<Int>
 
-  init(_ partitions: [Int] = []) {
+  init(_ partitions: [Int] = [], leaderless: Set<Int> = []) {
+    self.leaderless = leaderless
     silent = Set(partitions)
-    order = partitions[...]
+    order = partitions.filter { !leaderless.contains($0) }[...]
   }
+
+  /// True if some partitions are silent, and none of them had a leader.
+  var awaitsOnlyLeaders: Bool { !silent.isEmpty && silent.isSubset(of: leaderless) }
 
   /// Moves partitions up behind the first one of their group, because they are read together.
   mutating func gather<Group: Hashable>(by group: (Int) -> Group?) {
@@ -24,7 +30,11 @@ struct FetchTurns {
 
   /// Notes that the partition may have something to read.
   mutating func isReady(_ partition: Int) {
-    if !order.isEmpty, silent.contains(partition) { early.insert(partition) } else { ready.append(partition) }
+    if !order.isEmpty, silent.contains(partition), !leaderless.contains(partition) {
+      early.insert(partition)
+    } else {
+      ready.append(partition)
+    }
   }
 
   /// Notes that the partition has answered.

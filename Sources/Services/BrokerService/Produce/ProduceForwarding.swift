@@ -35,6 +35,11 @@ struct ProduceForwarding: Sendable {
   /// Returns the outcome of each write.
   func run() async -> [Outcome] {
     do throws(Refusal) {
+      // After the deadline, the stream's next writes may be on their way.
+      guard monotonicNow() < deadline || doubt.isSet else {
+        if case .nobody(let refusal) = try calls.responsible(for: place) { throw refusal }
+        throw Refusal(.deadlineExceeded, "the records could not be sent to the leader in time")
+      }
       let (whole, node) = try await send()
       return split(whole).map { .success(($0, node)) }
     } catch {
@@ -50,9 +55,7 @@ struct ProduceForwarding: Sendable {
       var forwarding = self
       forwarding.writes = Array(half)
       forwarding.doubt = Latch()
-      // After the deadline, the stream's next writes may be on their way.
-      let late = Outcome.failure(Refusal(.deadlineExceeded, "the records could not be sent to the leader in time"))
-      outcomes += monotonicNow() < deadline ? await forwarding.run() : half.map { _ in late }
+      outcomes += await forwarding.run()
     }
     return outcomes
   }

@@ -358,12 +358,16 @@ final class ProduceOperation {
     window.enqueue(turnedBack: part, to: part.place)
   }
 
-  /// Forwards parts of a stream's requests that have waited for their turn. Their time counts from now.
+  /// Forwards parts of a stream's requests that have waited for their turn. Their time counts from now, unless the
+  /// partition has no leader: all of its queue would then wait for one, one after another.
   static func sendInTurn(_ parts: [Part]) {
-    guard let first = parts.first?.operation, case .stream(let stream, _) = first.caller else { return }
+    guard let first = parts.first?.operation, let last = parts.last, case .stream(let stream, _) = first.caller else {
+      return
+    }
+    let start = first.lane.image.partition(last.place)?.leader == nil ? last.operation.arrived : first.loop.now
     for part in parts {
       part.operation.queuedCount -= 1
-      part.operation.deadline = first.loop.now + first.patience
+      part.operation.deadline = max(part.operation.deadline, start + first.patience)
     }
     guard stream.isOver || first.lane.isStopping else { return first.forward(parts) }
     for part in parts { part.operation.refused(part.index, Refusal(.shuttingDown, "this broker is stopping")) }

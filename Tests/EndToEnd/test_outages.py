@@ -1,0 +1,55 @@
+"""While a node stays away, what does not need it goes on, and waiting for it costs little."""
+
+import os
+import signal
+import time
+
+import pytest
+
+from Harness.admin import active, partition
+from Harness.cluster import Cluster, until
+from Harness.records import Numbered, record
+from Harness.stubs import broker
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    """Has the topics "led", with a record, and "leaderless"."""
+    with Cluster(tmp_path_factory.mktemp("outages"), "--brokers", "2", "--no-restart") as running:
+        until("two brokers", lambda: len(active(running, timeout=10)) == 2)
+        running.create_topic("led", on=[1])
+        running.create_topic("leaderless", on=[2])
+        os.kill(running.pid("broker-2"), signal.SIGKILL)
+        until("no leader", lambda: partition(running, "leaderless").leader_id != 2)
+        running.broker().Produce(broker.ProduceRequest(topic="led", records=[record(b"news")]), timeout=30)
+        yield running
+
+
+def test_a_fetch_with_records_does_not_wait_for_a_leader(cluster):
+    request = broker.FetchRequest(partitions=[{"topic": "leaderless"}, {"topic": "led"}])
+    end = time.monotonic() + 15
+    for _ in range(100):
+        leaderless, led = cluster.broker().Fetch(request, timeout=end - time.monotonic()).partitions
+        assert leaderless.error.reason == "LEADER_NOT_AVAILABLE"
+        assert [each.value for each in led.records] == [b"news"]
+
+
+def test_the_requests_of_a_stream_wait_for_a_leader_together(cluster):
+    producer = Numbered(cluster, "leaderless")
+    requests = [producer.next(b"late", timeout={"seconds": 1}) for _ in range(200)]
+    answers = list(cluster.broker().ProduceStream(iter(requests), timeout=15))
+    assert len(answers) == 200 and all(answer.HasField("error") for answer in answers)
+
+
+def test_groups_write_little_while_the_coordinator_is_away(tmp_path):
+    with Cluster(tmp_path, "--no-restart") as cluster:
+        def end():
+            request = broker.DescribeLogsRequest(topics=[{"topic": "__consumer_offsets"}])
+            return max((log.log_end_offset for log in cluster.broker().DescribeLogs(request, timeout=30).logs), default=0)
+
+        until("a loaded shard", lambda: end() >= 2)
+        os.kill(cluster.pid("coordinator-1"), signal.SIGKILL)
+        until("checks for another owner", lambda first=end(): end() >= first + 6)
+        before = end()
+        time.sleep(5)
+        assert end() - before < 8
