@@ -258,6 +258,20 @@ struct JournalTests {
     #expect(try await next.open(try next.folder()).get { $0.logEndOffset } == Offset(1))
   }
 
+  @Test("begins a new file when its own has been removed")
+  func removed() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder())
+    _ = try await log.append([batch()])
+    for file in try journals(of: bench) { unlink("\(bench.path)/\(file.name)") }
+    try await Task.sleep(for: .milliseconds(200))
+    _ = try await log.append([batch()])
+    let next = try withoutPower(bench, sizes: [logFiles(of: bench.path)[0]: batch().count])
+    defer { next.stop() }
+    #expect(try await next.open(try next.folder()).get { $0.logEndOffset } == Offset(2))
+  }
+
   @Test("stays small, and loses nothing, however much is written")
   func turns() async throws {
     let bench = try Workbench()

@@ -125,6 +125,43 @@ struct RotTests {
     try await log.close()
   }
 
+  @Test("indexes that are removed while the log is idle are rebuilt, and it goes on")
+  func indexesRemovedWhileOpen() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(
+      try bench.folder(), 0, LogConfiguration(indexIntervalBytes: 100, checkpointBytes: 2500))
+    var random = Seeded(1)
+    let written = try await write(log, &random)
+    for file in try files(bench) where file.path.hasSuffix("index") { unlink(file.path) }
+    try await log.get { $0.letGoOfFiles() }
+    #expect(try await scrub(log).mended > 0)
+    #expect(try await readAll(log, written) == nil)
+    _ = try await log.append([batch()], epoch: 2)
+    try await scrubUntilSound(log)
+    try await log.close()
+  }
+
+  @Test("a busy log whose folder is removed is damaged, and its disk is not", arguments: [false, true])
+  func folderRemovedWhileOpen(meetsCheckpoint: Bool) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let (log, other) = (try await bench.open(folder, 0, Self.configuration), try await bench.open(folder, 1))
+    _ = try await log.append([batch(bytes: 5900), batch(3)])
+    try SystemCalls.removeFolder(bench.file(""))
+    try await Task.sleep(for: LinkWatch.interval)
+    let failure = await #expect(throws: LogFailure.self) {
+      if meetsCheckpoint {
+        try await log.answers { $0.deleteRecords(before: Offset(2), completion: $1) }
+      } else {
+        _ = try await log.append([batch()])
+      }
+    }
+    #expect(failure?.reason == .dataCorrupt)
+    _ = try await other.append([batch()])
+  }
+
   @Test("verified batches stay as they are while readers hold them, and only a few readers hold memory")
   func heldByReaders() async throws {
     let bench = try Workbench()

@@ -50,6 +50,26 @@ struct ScrubTests {
     #expect(history.epoch(toSalvage: Offset(2)) == nil && history.epoch(toSalvage: Offset(4)) == LeaderEpoch(3))
   }
 
+  @Test("indexes whose last entries are still on their way have not rotted")
+  func whileClosing() throws {
+    let host = try written()
+    host.ask { $0.closeSegment($0.end.segment, now: Timestamp(0), into: &$1) }
+    try pass(host)
+  }
+
+  @Test("nor have those that are being truncated")
+  func whileTruncating() throws {
+    let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
+    for _ in 0..<12 { try host.append(batch(bytes: 100)) }
+    host.ask { $0.rewriteManifest(into: &$1) }
+    try host.perform()
+    let point = try host.log.cutLookUp(to: Offset(6)).perform(on: host.disk)
+    host.ask { $0.truncate(to: point, into: &$1) }
+    let check = try #require(host.log.check(behind: nil, bytesMax: 1 << 20))
+    try host.perform()
+    #expect(try check.perform(on: host.disk).indexes == .fine)
+  }
+
   @Test("a pass reads every durable batch once, piece by piece, and ends", arguments: [1, 300, 1 << 20])
   func whole(bytesMax: Int) throws {
     let host = try written()
@@ -193,6 +213,24 @@ struct ScrubTests {
     #expect(try host.log.manifestCheck.perform(on: host.disk))
     try host.reopen()
     try pass(host)
+  }
+
+  @Test("an older copy of the manifest is found, because the next start would delete the segments behind it")
+  func olderManifest() throws {
+    let host = try written()
+    let old = host.disk.files[LogFile.manifest.name]
+    try host.append(batch(bytes: 800), epoch: 4)
+    try host.perform()
+    #expect(try host.log.manifestCheck.perform(on: host.disk))
+    host.disk.files[LogFile.manifest.name] = old
+    #expect(try !host.log.manifestCheck.perform(on: host.disk))
+  }
+
+  @Test("bytes behind a closed segment are found, because the next start would refuse them")
+  func longerSegment() throws {
+    let host = try written()
+    withFile(.records(SegmentID(.zero)), of: host) { $0.append(0) }
+    #expect(throws: LogFailure.self) { try outcomes(host) }
   }
 
   @Test("what was cut off, deleted or grown while it was read is no damage")

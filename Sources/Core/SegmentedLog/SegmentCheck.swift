@@ -63,6 +63,9 @@ public struct SegmentCheck: Hashable, Sendable {
         guard closed.map({ $0.records == sum }) ?? true else {
           throw damage(place, "its record batches are not those that the manifest knows by their checksum")
         }
+        if isClosed, let size = try storage.size(of: .records(segment.id)), size > place.position {
+          throw damage(place, "\(size - place.position) bytes follow the end of a closed segment")
+        }
         return outcome(place, sum, try indexState(on: storage))
       case .invalid(let finding): throw damage(place, finding)
       case .batch(let header):
@@ -160,9 +163,12 @@ extension SegmentedLog {
     let start = from ?? SegmentCheck.CheckedPlace(position: beginning, records: 0, version: version)
     let stop = segment.id == syncedEnd.segment ? syncedEnd : readableEnd(ofSegmentAt: index)
     guard start.position.position < stop.position, stop.offset <= syncedEnd.offset else { return nil }
+    // Only a checkpoint tells that the files are as the log knows them.
+    let settled = unwrittenCut == nil ? checkpoint.end.segment : nil
     let isClosed =
-      index < segments.count - 1 && stop.position == segment.sizeInBytes && stop.offset == segments[index + 1].base
-    let isCheckpointed = checkpoint.end.segment == segment.id
+      index < segments.count - 1 && segment.base < settled?.base ?? .zero && stop.position == segment.sizeInBytes
+      && stop.offset == segments[index + 1].base
+    let isCheckpointed = settled == segment.id
     let offsetIndexBytes = isClosed ? segment.offsetIndexBytes : isCheckpointed ? checkpoint.offsetIndexBytes : 0
     let timeIndexBytes = isClosed ? segment.timeIndexBytes : isCheckpointed ? checkpoint.timeIndexBytes : 0
     return SegmentCheck(
@@ -186,15 +192,18 @@ extension SegmentedLog {
 public struct ManifestCheck: Hashable, Sendable {
   let partition: TopicPartition
   let needsEpochFile: Bool
+  /// The manifest must not be older than this. Nil while the log is being truncated.
+  let checkpoint: Checkpoint?
 
-  /// Returns true if the files are intact and this log's, and false if they must be rewritten.
+  /// Returns true if the files are intact, current and this log's, and false if they must be rewritten.
   public func perform(on storage: some LogStorage) throws(LogFailure) -> Bool {
     let areEpochsIntact = try EpochFile.bytes(on: storage).map { EpochFile.decode($0) != nil && SealedFile.isWhole($0) }
     guard areEpochsIntact ?? !needsEpochFile else { return false }
     guard let size = try storage.size(of: .manifest), size <= Manifest.bytesMax else { return false }
     do {
       let bytes = try storage.bytes(.manifest, at: 0, count: size)
-      return try Manifest(decoding: bytes).partition == partition && SealedFile.isWhole(bytes)
+      let manifest = try Manifest(decoding: bytes)
+      return manifest.partition == partition && !isOutdated(manifest) && SealedFile.isWhole(bytes)
     } catch {
       guard case .damaged = error else {
         if case .unsupportedVersion = error { return false }
@@ -203,11 +212,20 @@ public struct ManifestCheck: Hashable, Sendable {
       return false
     }
   }
+
+  private func isOutdated(_ manifest: Manifest) -> Bool {
+    guard let checkpoint else { return false }
+    return manifest.checkpointOffset < checkpoint.end.offset || manifest.logStartOffset < checkpoint.logStartOffset
+      || !manifest.segments.contains { $0.base >= checkpoint.end.segment.base }
+  }
 }
 
 extension SegmentedLog {
   /// The job that verifies the manifest on disk.
-  public var manifestCheck: ManifestCheck { ManifestCheck(partition: partition, needsEpochFile: needsEpochFile) }
+  public var manifestCheck: ManifestCheck {
+    ManifestCheck(
+      partition: partition, needsEpochFile: needsEpochFile, checkpoint: unwrittenCut == nil ? checkpoint : nil)
+  }
 
   /// Rewrites the manifest and the file of epochs from memory, which has everything in them.
   public mutating func rewriteManifest(into effects: inout [LogEffect]) {

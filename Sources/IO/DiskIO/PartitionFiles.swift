@@ -199,13 +199,16 @@ struct PartitionFiles: LogStorage, Sendable {
   }
 
   /// Opens the file, which is created empty if it is missing.
-  func openOrCreate(_ file: LogFile) throws(LogFailure) -> FileReference { try open(file, flags: O_CREAT) }
+  func openOrCreate(_ file: LogFile) throws(LogFailure) -> FileReference {
+    if let open = opened(file) { return open }
+    return try open(file, flags: O_CREAT)
+  }
 
   private func open(_ file: LogFile, flags: Int32, isPastCache: Bool = false) throws(LogFailure) -> FileReference {
     let removals = flags & O_CREAT == 0 ? cache.removals : nil
     let descriptor: Int32
     do { descriptor = try SystemCalls.open(path(file), flags: flags) } catch {
-      guard case .outOfDescriptors = error else { throw missing(file, error) }
+      guard case .outOfDescriptors = error else { throw attributed(error) }
       cache.forgetHalf()
       descriptor = try SystemCalls.open(path(file), flags: flags)
     }
@@ -216,9 +219,11 @@ struct PartitionFiles: LogStorage, Sendable {
   }
 
   /// Without one of its files, a replica is damaged. Only if the disk folder itself is gone has the disk failed.
-  private func missing(_ file: LogFile, _ error: LogFailure) -> LogFailure {
-    guard case .disk(_, _, ENOENT, _) = error, LogFolder.isPresent(at: parent) else { return error }
-    return .damaged(file: file.name, position: 0, finding: "the file is missing")
+  func attributed(_ error: LogFailure) -> LogFailure {
+    guard case .disk(_, let file, ENOENT, _) = error, file.hasPrefix(path), LogFolder.isPresent(at: parent) else {
+      return error
+    }
+    return .damaged(file: String(file.split(separator: "/").last ?? ""), position: 0, finding: "the file is missing")
   }
 
   /// Drops the file from the cache, because it has been replaced or removed.

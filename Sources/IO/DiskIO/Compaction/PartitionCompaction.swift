@@ -158,7 +158,7 @@ extension PartitionLog {
     let wasUnderWay = compaction.breakOff.take() != nil
     if wasUnderWay, compaction.layout == log.layout, case .open = log.state {
       compaction.run?.failure = failure
-      if let failure { owner?.compactionFailed(failure) }
+      if let failure { owner?.compactionFailed(files.attributed(failure)) }
     }
     compaction.onEnd.take()?()
   }

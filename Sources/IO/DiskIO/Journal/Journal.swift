@@ -38,6 +38,7 @@ final class Journal: Sendable {
     var isBeingCleared = false
     /// The files that a replay would write to.
     var places: Set<JournalPlace> = []
+    var link = LinkWatch()
   }
 
   private struct State {
@@ -122,6 +123,7 @@ final class Journal: Sendable {
       if let failure = state.failure { return .failure(failure) }
       guard isSmall, !state.isOver, makeRoom(size, &state) else { return nil }
       do throws(LogFailure) {
+        try replaceIfUnlinked(&state)
         try append(pieces, size, by: memory, to: &state.halves[state.current])
         if state.halves[state.current].end > Self.growingBytes { lengthenNext(&state) }
         return .success(())
@@ -132,6 +134,15 @@ final class Journal: Sendable {
         return .failure(error)
       }
     }
+  }
+
+  /// Syncs the logs and begins a new file if somebody has removed the current one.
+  private func replaceIfUnlinked(_ state: inout State) throws(LogFailure) {
+    let index = state.current
+    guard let file = state.halves[index].file, state.halves[index].link.isBroken(file) else { return }
+    try forgetAll(&state)
+    unlink(state.halves[index].path)
+    state.halves[index] = Half(path: state.halves[index].path)
   }
 
   private func append(
@@ -162,7 +173,7 @@ final class Journal: Sendable {
     do throws(LogFailure) {
       let file =
         if let open = half.pastCache { open } else {
-          FileReference(descriptor: try SystemCalls.open(path, flags: SystemCalls.pastCache)) { close($0) }
+          FileReference(descriptor: try SystemCalls.open(path, flags: O_CREAT | SystemCalls.pastCache)) { close($0) }
         }
       half.pastCache = file
       try file.withDescriptor { (descriptor) throws(LogFailure) in
@@ -234,7 +245,7 @@ final class Journal: Sendable {
     defer { state.withLock { $0.halves[half].isBeingCleared = false } }
     // Or a torn first write of the next turn would look like rot among the groups of this one.
     do throws(LogFailure) {
-      let descriptor = try SystemCalls.open(path, flags: 0)
+      let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
       try Self.clear(descriptor, path)
       state.withLock { $0.halves[half].places = [] }

@@ -379,7 +379,7 @@ extension PartitionLog {
   /// Verifies the manifest and the epochs on disk, and rewrites them from memory if they have rotted. The result is true
   /// if they were intact.
   public func checkManifest(completion: @escaping (Result<Bool, LogFailure>) -> Void) {
-    let check = log.manifestCheck
+    let (check, generation) = (log.manifestCheck, log.generation)
     look { (files) throws(LogFailure) in
       // Each new manifest is another file, so an open one may be outdated.
       files.forget(.manifest)
@@ -391,6 +391,8 @@ extension PartitionLog {
       return try check.perform(on: reading)
     } completion: { [weak self] result in
       if case .success(false) = result, let self {
+        // After a truncation, the manifest rightly ends earlier.
+        guard generation == log.generation else { return checkManifest(completion: completion) }
         log.rewriteManifest(into: &effects)
         ask()
       }

@@ -78,6 +78,7 @@ final class LogWriter: @unchecked Sendable {
   /// About how many bytes a journal has made durable since the log's own file was last written back.
   private var journaledBytes = 0
   private static let journaledBytesMax = 128 << 10
+  private var link = LinkWatch()
 
   init(files: PartitionFiles) { self.files = files }
 
@@ -271,8 +272,12 @@ final class LogWriter: @unchecked Sendable {
     guard let run = run.take() else { return }
     isSyncBegun = false
     var written = 0
-    do {
+    do throws(LogFailure) {
       let file = try records(of: run.start.segment)
+      if link.isBroken(file) {
+        throw .damaged(
+          file: LogFile.records(run.start.segment).name, position: 0, finding: "it has been removed or replaced")
+      }
       unsynced = (run.start.segment, file)
       recent?.append(run.piece(of: files.partition))
       try run.write(to: file, past: passing, of: files) { written += $0 }
@@ -336,6 +341,7 @@ final class LogWriter: @unchecked Sendable {
   }
 
   private func fail(_ failure: LogFailure, _ generation: UInt32) {
+    let failure = files.attributed(failure)
     refusedGeneration = failure.refusedGeneration(of: generation)
     if case .disk = failure { files.journals.fail(failure) }
     run = nil
@@ -370,7 +376,7 @@ final class LogWriter: @unchecked Sendable {
   private func syncFiles(of segment: SegmentID) throws(LogFailure) {
     try syncRecords(of: segment)
     for file in [LogFile.offsetIndex(segment), .timeIndex(segment)] {
-      try SystemCalls.syncData(try files.open(file), name: files.path(file))
+      try SystemCalls.syncData(try files.openOrCreate(file), name: files.path(file))
     }
   }
 
@@ -379,7 +385,8 @@ final class LogWriter: @unchecked Sendable {
     case .write, .sync, .replaceManifest:
       preconditionFailure("writes and syncs are put off, and checkpoints stopped at")
     case .writeIndex(let file, let position, let bytes):
-      try files.open(file).withDescriptor { (descriptor) throws(LogFailure) in
+      // An index is only a hint. One that was removed gets a hole, and is rebuilt when that is found.
+      try files.openOrCreate(file).withDescriptor { (descriptor) throws(LogFailure) in
         try SystemCalls.write(descriptor, bytes, at: position, file: self.files.path(file))
       }
     case .createSegment(let segment):

@@ -92,6 +92,8 @@ struct SumOfRecords: Sendable {
 
   private func start(on lanes: BrokerLanes) async throws -> Offset {
     try await lanes.on(place) { [range] partition, completion in
+      // An open file may have been removed or replaced.
+      partition.log.letGoOfFiles()
       completion(.success(min(max(range.lowerBound, partition.log.logStartOffset), range.upperBound)))
     }
   }
