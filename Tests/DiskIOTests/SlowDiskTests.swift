@@ -128,4 +128,28 @@ struct SlowDiskTests {
     #expect(try await waiting.value == 2)
     try await log.close()
   }
+
+  @Test("a truncation waits for index entries on their way, instead of taking the index for faulty")
+  func truncationBehindIndexEntries() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let log = try await bench.open(folder, 0, LogConfiguration(indexIntervalBytes: 100))
+    let other = try await bench.open(folder, 1)
+    _ = try await log.append((0..<40).map { try batch(bytes: 100, timestamp: $0) })
+    let held = Fault(.held, "\(bench.path)*", times: .max)
+    let waiting = Task { await other.appendEach([try batch()], sync: .immediately) }
+    try await Self.until("a sync that hangs") { held.changedCount == 1 }
+    try await log.get { log in
+      log.shedIndexEntries()
+      log.truncate(to: Offset(30)) { _ in }
+    }
+    // The reading thread works in order.
+    _ = try await log.answers { $0.checkManifest(completion: $1) }
+    held.end()
+    _ = try await waiting.value
+    try await Self.until("the truncation") { try await log.get { $0.logEndOffset } == Offset(30) }
+    try await log.close()
+    #expect(FileManager.default.contents(atPath: bench.file("00000000000000000000.index"))?.count == 29 * 8)
+  }
 }

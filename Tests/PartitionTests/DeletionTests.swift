@@ -164,4 +164,17 @@ struct DeletionTests {
     #expect(bench.begin(at: 4, settled: 4).toldStarts == [])
     #expect(bench.handle(.leaderConnected(BrokerID(2))).asked.map(\.logStartOffset) == [Offset(4)])
   }
+
+  @Test("a follower whose full disk has refused batches deletes them once it has them")
+  func afterFullDisk() throws {
+    var bench = try Bench()
+    _ = try bench.receiveAsFollower(10, watermark: 10)
+    _ = try bench.receive([(10, 10, 5)], epoch: 5, watermark: 20)
+    _ = bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(10, 10, 10)))
+    _ = bench.handle(.leaderConnected(BrokerID(2)))
+    #expect(
+      bench.answer(.agreed(highWatermark: Offset(20), logStartOffset: Offset(15))) == [.moveLogStart(to: Offset(10))])
+    #expect(
+      try bench.receive([(10, 10, 5)], epoch: 5, watermark: 20, start: 15).contains(.moveLogStart(to: Offset(15))))
+  }
 }

@@ -18,6 +18,7 @@ struct IdleLogTests {
     }
     try host.perform()
     host.log.rest()
+    host.log.shedPositions()
     host.ask { $0.shedIndexEntries(into: &$1) }
   }
 
@@ -36,6 +37,15 @@ struct IdleLogTests {
     try write(1)
     #expect(host.queue.map { if case .writeIndex(_, 0, let bytes) = $0.effect { bytes.count } else { 0 } } == [56, 84])
     #expect(!host.log.hasIndexEntriesToShed)
+  }
+
+  @Test("only its last batch is found without the index")
+  mutating func positions() throws {
+    try write(30)
+    let found = (Int64(0)..<30).filter {
+      if case .found = host.log.read(from: Offset($0), bytesMax: 1 << 20, below: Offset(30)) { true } else { false }
+    }
+    #expect(found == [29])
   }
 
   @Test("entries that are missing count as a fault only once they should have been written")
@@ -92,5 +102,24 @@ struct IdleLogTests {
       #expect(host.log.producers == restless.log.producers)
     }
     #expect(host.log.producers.bytes == restless.log.producers.bytes)
+  }
+
+  @Test("after a crash, it remembers no more of many acknowledged batches than before")
+  func producersAfterCrash() throws {
+    for step in 0..<300 as Range<Int32> {
+      var builder = RecordBatchBuilder()
+      builder.append(key: nil, value: [1], timestamp: Timestamp(1))
+      let stamp = ProducerStamp(id: ProducerID(Int64(step % 5)), epoch: ProducerEpoch(0), baseSequence: step / 5)
+      try host.append(builder.build(producer: stamp))
+      try host.perform()
+      host.log.highWatermark = host.log.logEndOffset
+    }
+    let before = host.log.producers.bytes.count
+    try host.reopen()
+    host.log.rest()
+    #expect(host.log.producers.bytes.count > before, "all of them may still be truncated")
+    host.log.highWatermark = host.log.logEndOffset
+    host.log.rest()
+    #expect(host.log.producers.bytes.count == before)
   }
 }

@@ -4,6 +4,7 @@ clear message."""
 import json
 import os
 import time
+from pathlib import Path
 
 import grpc
 import pytest
@@ -238,6 +239,14 @@ def test_logs_that_become_idle_leave_a_full_disk_alone(scratch):
         assert cluster.log("broker-2").read_text().count("log failed") - before < count / 4
 
 
+def bytes_read_in(seconds, pid):
+    """From files and sockets."""
+    counters = Path(f"/proc/{pid}/io")
+    before = int(counters.read_text().split()[1])
+    time.sleep(seconds)
+    return int(counters.read_text().split()[1]) - before
+
+
 def test_a_full_disk_gives_leadership_away_until_there_is_room(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
         disk = cluster.disks["broker-2"]
@@ -249,6 +258,7 @@ def test_a_full_disk_gives_leadership_away_until_there_is_room(scratch):
         cluster.wait_until_led_elsewhere(2)
         words = cluster.words("partitions", "describe", TOPIC)
         assert "full" in words, words
+        until("a follower that fetches nothing in vain", lambda: bytes_read_in(3, cluster.pids()["broker-2"]) < 100_000)
         created = cluster.run("topics", "create", "meanwhile", "--output", "json")
         assert created.returncode == 0, created.stderr
         disk.empty()

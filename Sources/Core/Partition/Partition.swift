@@ -292,12 +292,12 @@ public struct Partition: Sendable {
     // The discarded batches must be fetched again, but not immediately, because the disk is full. An answer to an earlier
     // question would no longer be about this log.
     guard case .follower(var following) = role else { return }
+    following.highWatermark = min(following.highWatermark, ends.logEndOffset)
     switch following.stage {
-    case .copying, .asking(.some, _):
-      following.stage = .asking(nil, since: moment.instant)
-      role = .follower(following)
+    case .copying, .asking(.some, _): following.stage = .asking(nil, since: moment.instant)
     case .asking(nil, _), .cutting: break
     }
+    role = .follower(following)
   }
 
   private mutating func logFailed(_ refusal: Refusal, into effects: inout [PartitionEffect]) {

@@ -31,8 +31,12 @@ public struct ProducerStates: Hashable, Sendable {
     mutating func wrote(_ batch: Batch, acknowledgedEnd: Offset, now: Timestamp) {
       batches.append(batch)
       lastSeen = now
-      while batches.count > ProducerStates.batchesMin, batches[1].lastOffset < acknowledgedEnd { batches.removeFirst() }
+      trim(acknowledgedEnd: acknowledgedEnd)
       if batches.count > ProducerStates.batchesMax { makeRoom() }
+    }
+
+    mutating func trim(acknowledgedEnd: Offset) {
+      while batches.count > ProducerStates.batchesMin, batches[1].lastOffset < acknowledgedEnd { batches.removeFirst() }
     }
 
     /// Remembers the oldest neighbours as one, because a request can have any number of batches. If there are none, the
@@ -221,9 +225,19 @@ public struct ProducerStates: Hashable, Sendable {
     if let number = earlier.writerEpoch { writerEpoch = max(writerEpoch ?? number, number) }
   }
 
-  /// Packs the producers of a log that has become idle. Nothing is forgotten.
-  mutating func rest() {
-    guard !table.isEmpty, table.values.reduce(0, { $0 + $1.batches.count }) <= Self.packedBatchesMax else { return }
+  private var unpackedBatchesCount: Int { table.values.reduce(0) { $0 + $1.batches.count } }
+
+  /// Packs the producers of a log that has become idle. If it remembers many batches, as after a crash, it forgets those
+  /// that the producers' next writes would make it forget.
+  mutating func rest(acknowledgedEnd: Offset) {
+    if unpackedBatchesCount > Self.batchesMax {
+      for id in Array(table.keys) { table[id]?.trim(acknowledgedEnd: acknowledgedEnd) }
+    }
+    pack()
+  }
+
+  private mutating func pack() {
+    guard !table.isEmpty, unpackedBatchesCount <= Self.packedBatchesMax else { return }
     (table, packed) = ([:], PackedNumbers(producers: table))
   }
 
@@ -239,7 +253,7 @@ public struct ProducerStates: Hashable, Sendable {
     guard let oldest = packed.oldestLastSeen ?? table.values.lazy.map(\.lastSeen).min(), oldest < time else { return }
     let wasPacked = !packed.isEmpty
     producers = producers.filter { $0.value.lastSeen >= time }
-    if wasPacked { rest() }
+    if wasPacked { pack() }
   }
 }
 

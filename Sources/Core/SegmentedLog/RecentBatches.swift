@@ -35,6 +35,9 @@ struct RecentBatches: Hashable, Sendable {
     entries = entries.map(\.self)
   }
 
+  /// Removes all but the last batch, and frees their memory.
+  mutating func keepLast() { (entries, thinned) = (entries.suffix(1).map(\.self), 0) }
+
   private mutating func thin(upTo thinEnd: Int, spacing: Int) {
     var kept = thinned
     for index in thinned..<thinEnd {

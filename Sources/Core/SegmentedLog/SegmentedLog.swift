@@ -248,8 +248,12 @@ public struct SegmentedLog: Sendable {
   /// Frees memory that only a busy log needs.
   public mutating func rest() {
     recent.rest()
-    producers.rest()
+    producers.rest(acknowledgedEnd: highWatermark)
+    if segments.capacity > segments.count * 3 / 2 { segments = segments.map(\.self) }
   }
+
+  /// Forgets where all but the last batch are, which can take 32 KB. Readers then use the index.
+  public mutating func shedPositions() { recent.keepLast() }
 
   /// True if more index entries wait in memory than an idle log should keep.
   public var hasIndexEntriesToShed: Bool { state == .open && index.pendingBytes > Self.indexBytesIdleMax }

@@ -71,7 +71,7 @@ public final class PartitionLog {
   /// The number of unfinished handovers, including that of this tick.
   private var handoversCount = 0
   /// Called when there are no more unfinished handovers.
-  private var whenIdle: (() -> Void)?
+  private var idleWaiters: [() -> Void] = []
   /// True if the writing thread has been asked to sync soon.
   private var isSyncComing = false
   var tail: LogTail
@@ -289,6 +289,8 @@ public final class PartitionLog {
   }
 
   private func lookForCut(to offset: Offset, completion: @escaping (Result<Offset, LogFailure>) -> Void) {
+    // The search would take an index for faulty whose last entries are still on their way.
+    guard handoversCount == 0 else { return afterHandovers { [self] in truncate(to: offset, completion: completion) } }
     // Compaction may have removed older records in favor of some that are truncated now. The rest would be incomplete.
     guard !log.isHollow(cutAt: offset) else {
       let start = log.ends.keptStartOffset
@@ -360,8 +362,7 @@ public final class PartitionLog {
     isClosing = true
     if log.state != .open, log.state != .closed, handoversCount > 0 {
       // Pending operations must not touch the files of a new log in the same folder.
-      whenIdle = { [self] in close(completion: completion) }
-      return
+      return afterHandovers { [self] in close(completion: completion) }
     }
     guard case .open = log.state else { return closeFiles { completion(.success(())) } }
     log.close(into: &effects)
@@ -421,6 +422,9 @@ public final class PartitionLog {
   /// Closes the log's files until they are needed again, for instance after a scan of the whole log.
   public func letGoOfFiles() { files.forgetAll() }
 
+  /// Forgets where all but the last batch are. Readers then use the index.
+  public func shedPositions() { log.shedPositions() }
+
   /// True if `shedIndexEntries` would free memory.
   public var hasIndexEntriesToShed: Bool { log.hasIndexEntriesToShed }
 
@@ -463,7 +467,7 @@ public final class PartitionLog {
     performed(outcomes)
     guard handoversCount == 0 else { return }
     log.effectsEnded()
-    whenIdle.take()?()
+    while handoversCount == 0, !idleWaiters.isEmpty { idleWaiters.removeFirst()() }
   }
 
   func performed(_ outcomes: [DiskOutcome]) {
@@ -507,11 +511,11 @@ public final class PartitionLog {
     for waiter in given { waiter.completion(.failure(failure)) }
     guard let closed = closeWaiter.take() else { return }
     // Pending operations must not touch the files of a new log in the same folder.
-    if handoversCount == 0 {
-      closed(.failure(failure))
-    } else {
-      whenIdle = { closed(.failure(failure)) }
-    }
+    afterHandovers { closed(.failure(failure)) }
+  }
+
+  private func afterHandovers(_ body: @escaping () -> Void) {
+    if handoversCount == 0 { body() } else { idleWaiters.append(body) }
   }
 
   private static func takeDone(_ waiters: inout [Waiter], through offset: Offset) -> ArraySlice<Waiter> {

@@ -1083,7 +1083,7 @@ extension NewswireV1 {
   ///
   /// While a partition has no leader, calls for it are held until their deadline, but at most 30 s, and then fail with
   /// LEADER_NOT_AVAILABLE. A Fetch of several partitions returns those that have a leader at most two seconds after its
-  /// `max_wait`.
+  /// `max_wait`, and at once if they have `min_bytes` of records and the others are known to have no leader.
   ///
   /// If the broker that a client is connected to dies, gRPC itself reports UNAVAILABLE, without an error from Newswire. The
   /// call may have been carried out. Retry it at any other node, but a Produce without a producer id can then be duplicated.
@@ -1108,7 +1108,7 @@ extension NewswireV1 {
     /// order for each partition. If a request is refused, its response has `error` set, and the call continues. The call
     /// ends with OK when the client has closed its side and every request has been answered.
     /// Requests without a producer id that wait to be forwarded to the same partition go together. Of those with one, five
-    /// go at a time for each partition. A request's `timeout` counts from its turn.
+    /// go at a time for each partition. A request's `timeout` counts from its turn, if the partition has a leader then.
     /// The broker stops reading while 512 requests, or 8 MiB of records, are unanswered. When it shuts down, it answers
     /// the requests that it has begun, and then ends the call with SHUTTING_DOWN.
     public static let produceStream = Method<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>(

@@ -83,7 +83,7 @@ final class BrokerLane {
   /// How often memory is freed that a burst has left behind.
   static let restInterval = visitInterval * turnsToRest
   private static let checkpointPause = Duration.milliseconds(25)
-  /// From how many replicas on idle logs shed their index entries, and how many do so in one turn of visits.
+  /// From how many replicas on idle logs shed memory, and how many write their index entries in one turn of visits.
   private static let shedding = (replicasMin: 64, logsPerTurn: 256)
   private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, countMax: 512)
   /// The state of the disks.
@@ -142,11 +142,12 @@ final class BrokerLane {
     if visits.turn.isMultiple(of: Self.turnsToRest) { rest() }
   }
 
-  /// Has an idle log write the index entries that it holds in memory, which can be kilobytes. Thousands become idle
-  /// together, so they take turns. Returns true if the log needs another visit for that.
-  func shedIndexEntries(of log: PartitionLog, in folder: UUID128) -> Bool {
-    guard partitions.count >= Self.shedding.replicasMin, log.hasIndexEntriesToShed, health.problem(of: folder) == nil
-    else { return log.isSheddingEntries }
+  /// Has an idle log give up its batches' positions and write its index entries, which can both take kilobytes. Thousands
+  /// become idle together, so they take turns in writing. Returns true if the log needs another visit for that.
+  func shedMemory(of log: PartitionLog, in folder: UUID128) -> Bool {
+    guard partitions.count >= Self.shedding.replicasMin else { return log.isSheddingEntries }
+    log.shedPositions()
+    guard log.hasIndexEntriesToShed, health.problem(of: folder) == nil else { return log.isSheddingEntries }
     if shedCount < Self.shedding.logsPerTurn {
       shedCount += 1
       log.shedIndexEntries()

@@ -1,4 +1,5 @@
 internal import Bytes
+internal import ClusterMetadata
 internal import DiskIO
 internal import Model
 internal import Partition
@@ -8,6 +9,11 @@ internal import SegmentedLog
 /// Why a replica does not do what it is asked.
 extension LocalPartition {
   var isDiskHanging: Bool { lane.health.isHanging(folder) }
+
+  /// True if the replica is out of sync, and its disk takes no writes.
+  var cannotCatchUp: Bool {
+    lane.health.problem(of: folder) != nil && lane.image.partition(place)?.isr.contains(state.broker) == false
+  }
 
   /// Refuses a write if too much is waiting for the disk. Trying again soon is of no use if it hangs.
   func lackOfRoom(for write: BatchesToAppend) -> Refusal? {

@@ -49,6 +49,8 @@ final class LocalPartition {
   private var readAsFollower: Instant?
   /// True while it does not follow its leader, because its disk hangs.
   private var isSuspended = false
+  /// True while it asks its leader for no batches, because its disk is full. It still hears what it can delete.
+  private(set) var awaitsRoom = false
   private static let readersPatience = Duration.seconds(30)
   /// It is visited every turn for this many turns after an event, unless it is the only replica.
   private static let restlessTurns = 3
@@ -261,7 +263,9 @@ final class LocalPartition {
       readers?.callPaced(on: loop)
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
-    case .askLeader(let leader, let position): if !isSuspended { lane.replication.ask(leader, position, for: self) }
+    case .askLeader(let leader, let position):
+      awaitsRoom = cannotCatchUp
+      if !isSuspended { lane.replication.ask(leader, position, for: self) }
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
     case .syncLog: log.syncNow()
@@ -304,6 +308,7 @@ final class LocalPartition {
     log.mend()
     chooseCaching()
     suspendWhileHanging()
+    resumeWithRoom()
     if !early.isEmpty, !lane.isStopping, WritePace(of: self).mustWait { early.prolong(at: loop.now) }
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
@@ -319,7 +324,7 @@ final class LocalPartition {
       turns = min(turns ?? .max, turnsToRest)
     } else if turns != 1 {
       rest()
-      if lane.shedIndexEntries(of: log, in: folder) { turns = 1 }
+      if lane.shedMemory(of: log, in: folder) { turns = 1 }
     }
     // The work above may already have scheduled a visit.
     if let turns, visitTurn == .max { visitTurn = lane.visit(self, in: turns) }
@@ -332,7 +337,7 @@ final class LocalPartition {
   private var turnsToVisit: Int? {
     let quiet = lane.visitTurn - eventTurn
     if quiet < Self.restlessTurns && hasOtherReplicas || !early.isEmpty || log.wantsMending { return 1 }
-    if !deletions.isEmpty || state.hasUnsettledStart || isSuspended { return 1 }
+    if !deletions.isEmpty || state.hasUnsettledStart || isSuspended || awaitsRoom { return 1 }
     switch state.role {
     case .leader(let leadership):
       if leadership.inSync.proposal != nil { return 1 }
@@ -367,6 +372,12 @@ final class LocalPartition {
     isSuspended = leader != nil && isDiskHanging
     guard let leader, isSuspended != wasSuspended else { return }
     if isSuspended { lane.replication.forget(place) } else { leaderConnected(leader) }
+  }
+
+  private func resumeWithRoom() {
+    guard awaitsRoom, !cannotCatchUp else { return }
+    awaitsRoom = false
+    if let leader = state.leader { leaderConnected(leader) }
   }
 
   /// Frees memory that only a busy replica needs.

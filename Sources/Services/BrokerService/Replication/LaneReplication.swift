@@ -101,7 +101,7 @@ final class LaneReplication: DeferredWork {
   func forget(_ place: TopicPartition) {
     if let leader = leaders[place] { leave(leader, place) }
     for feeder in followers.removeValue(forKey: place) ?? [] { feeder.drop(place) }
-    guard let questions = early.removeValue(forKey: place), !questions.isEmpty else { return }
+    guard let questions = early.removeValue(forKey: place) else { return }
     ripe += questions
     turnIsComing()
   }
@@ -139,7 +139,7 @@ final class LaneReplication: DeferredWork {
     for (place, others) in followers where others.contains(where: { $0 === feeder }) {
       remove(feeder, fromFollowersOf: place)
     }
-    for (place, questions) in early { early[place] = questions.filter { $0.feeder !== feeder } }
+    for place in Array(early.keys) { dropEarlyQuestions(of: feeder, about: place) }
   }
 
   /// Takes a follower's messages about partitions of this lane.
@@ -176,8 +176,13 @@ final class LaneReplication: DeferredWork {
   private func stop(_ place: TopicPartition, _ feeder: FollowerFeeder) {
     feeder.drop(place)
     remove(feeder, fromFollowersOf: place)
-    early[place] = early[place]?.filter { $0.feeder !== feeder }
+    dropEarlyQuestions(of: feeder, about: place)
     ripe.removeAll { $0.place == place && $0.feeder === feeder }
+  }
+
+  private func dropEarlyQuestions(of feeder: FollowerFeeder, about place: TopicPartition) {
+    early[place]?.removeAll { $0.feeder === feeder }
+    if early[place]?.isEmpty == true { early[place] = nil }
   }
 
   private func remove(_ feeder: FollowerFeeder, fromFollowersOf place: TopicPartition) {

@@ -80,7 +80,7 @@ final class LeaderLink: DeferredWork {
     }
     guard case .open = state else { return open() }
     tellings[place] = nil
-    say(position.wire(place, creditBytes: ReplicaIntake.creditBytes))
+    say(position.wire(place, creditBytes: partition.awaitsRoom ? 0 : ReplicaIntake.creditBytes))
   }
 
   func tell(_ epoch: LeaderEpoch, _ held: Offset, _ logStart: Offset, for place: TopicPartition) {
