@@ -115,7 +115,7 @@ struct LogTailTests {
     #expect(try await isInMemory(0) == nil)
     for first in stride(from: Int64(0), to: 28, by: 7) {
       _ = try await log.append([[UInt8]](repeating: content, count: 7), sync: .never)
-      try await log.get { $0.acknowledged(before: $0.logEndOffset) }
+      try await log.get { $0.highWatermark = $0.logEndOffset }
       for offset in first..<first + 7 { #expect(try await isInMemory(offset) == true) }
     }
     #expect(try await isInMemory(20) == false)

@@ -326,10 +326,28 @@ struct DamageTests {
     #expect(throws: LogFailure.wrongFolder("the folder of \(other) holds the log of \(SimulatedHost.partition)")) {
       try recovery.perform(on: host.disk)
     }
-    host.disk.files["manifest"]!.current = SealedFile.seal(kind: 0x4e57_4c4d, version: 8, body: manifest)
-    #expect(opening(host).contains("version 8"))
+    host.disk.files["manifest"]!.current = SealedFile.seal(kind: 0x4e57_4c4d, version: 9, body: manifest)
+    #expect(opening(host).contains("version 9"))
     host.disk.files["manifest"] = nil
     #expect(opening(host).contains("missing"))
+  }
+
+  @Test("a manifest ends with the high watermark, which a truncation lowers")
+  func watermark() throws {
+    let (host, _) = try killed()
+    host.log.highWatermark = Offset(18)
+    host.ask { $0.close(into: &$1) }
+    try host.perform()
+    let body = try host.manifestBody()
+    #expect(body[36] == 9 && body.suffix(8) == [0, 0, 0, 0, 0, 0, 0, 18])
+    try host.reopen()
+    #expect(host.log.highWatermark == Offset(18))
+    let point = try host.log.cutLookUp(to: Offset(10)).perform(on: host.disk)
+    host.ask { $0.truncate(to: point, into: &$1) }
+    try host.append(batch(20), epoch: 9)
+    try host.perform()
+    try host.reopen()
+    #expect(host.log.highWatermark == point.place.offset)
   }
 
   @Test("a manifest survives a change anywhere; one in both of its copies is noticed, as is a missing end")

@@ -18,7 +18,7 @@ final class SimulatedHost {
 
   /// The body of the manifest on disk.
   func manifestBody() throws -> [UInt8] {
-    try SealedFile.openEither(disk.files["manifest"]!.current, kind: 0x4e57_4c4d, versionMax: 7, name: "manifest").body
+    try SealedFile.openEither(disk.files["manifest"]!.current, kind: 0x4e57_4c4d, versionMax: 8, name: "manifest").body
   }
 
   init(_ configuration: LogConfiguration = LogConfiguration()) throws(LogFailure) {

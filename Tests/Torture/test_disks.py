@@ -239,6 +239,19 @@ def test_logs_that_become_idle_leave_a_full_disk_alone(scratch):
         assert cluster.log("broker-2").read_text().count("log failed") - before < count / 4
 
 
+def test_the_last_replica_in_sync_serves_its_records_after_a_restart(cluster):
+    writer = cluster.prepare()
+    # Followers hear of the last acknowledgement a moment later.
+    time.sleep(1)
+    cluster.kill("broker-2", "broker-3")
+    until("one leader", lambda: set(cluster.leaders()) == {1})
+    until("the records", lambda: can(writer.verify))
+    cluster.terminate("broker-1")
+    until("its end", lambda: cluster.has_ended("broker-1"))
+    cluster.start("broker-1")
+    until("the records", lambda: can(writer.verify))
+
+
 def bytes_read_in(seconds, pid):
     """From files and sockets."""
     counters = Path(f"/proc/{pid}/io")

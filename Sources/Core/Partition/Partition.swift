@@ -58,17 +58,21 @@ public struct Partition: Sendable {
   var isCutting = false
   /// The newest assignment received during a truncation.
   var lateAssignment = Rare<(assignment: PartitionAssignment, registration: BrokerEpoch)>.none
-  private var watermarkBefore = Offset.zero
+  private var watermarkBefore: Offset
 
   /// Creates a replica whose log is open but whose role is not known yet.
+  ///
+  /// `highWatermark` is what an earlier process knew. A leader with too few replicas in sync has no other way to learn it.
   public init(
-    id: TopicPartition, topic: TopicName, broker: BrokerID, configuration: TopicConfiguration, log: LogEnds
+    id: TopicPartition, topic: TopicName, broker: BrokerID, configuration: TopicConfiguration, log: LogEnds,
+    highWatermark: Offset = .zero
   ) {
     self.id = id
     self.topic = topic
     own = InSyncSet.Member(broker: broker, epoch: BrokerEpoch(-1))
     self.configuration = configuration
     self.log = log
+    watermarkBefore = highWatermark
   }
 
   /// The partition's name for messages.

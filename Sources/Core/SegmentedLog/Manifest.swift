@@ -45,11 +45,13 @@ public struct Manifest: Hashable, Sendable {
   public var cleaned: CleanedState
   /// True if no epoch begins behind the checkpoint without an `EpochFile`. Since version 7.
   var keepsEpochFile: Bool
+  /// The high watermark was at least this. Since version 8, and left out while it is the log's start.
+  var highWatermark: Offset
 
   static let kind: UInt32 = 0x4e57_4c4d
-  static let version: UInt16 = 7
-  /// The bits of one byte. Version 6 has used the one between them.
-  private static let (cleanFlag, unkeptFlag): (UInt8, UInt8) = (1, 4)
+  static let version: UInt16 = 8
+  /// The bits of one byte. Version 6 has used the one with the value 2.
+  private static let (cleanFlag, unkeptFlag, watermarkFlag): (UInt8, UInt8, UInt8) = (1, 4, 8)
   /// Larger files are rejected. With the maximum number of producers and batches, a manifest takes 150 MB.
   static let bytesMax = 256 << 20
 
@@ -60,7 +62,9 @@ public struct Manifest: Hashable, Sendable {
     body.appendBigEndian(partition.partition.rawValue)
     body.appendBigEndian(logStartOffset.rawValue)
     body.appendBigEndian(checkpointOffset.rawValue)
-    body.append((isClean ? Self.cleanFlag : 0) | (keepsEpochFile ? 0 : Self.unkeptFlag))
+    let hasWatermark = highWatermark > logStartOffset
+    body.append(
+      (isClean ? Self.cleanFlag : 0) | (keepsEpochFile ? 0 : Self.unkeptFlag) | (hasWatermark ? Self.watermarkFlag : 0))
     body.appendBigEndian(UInt32(segments.count))
     for segment in segments {
       body.appendBigEndian(segment.base.rawValue)
@@ -80,6 +84,7 @@ public struct Manifest: Hashable, Sendable {
     epochs.append(to: &body)
     producers.append(to: &body)
     cleaned.append(to: &body)
+    if hasWatermark { body.appendBigEndian(highWatermark.rawValue) }
     return SealedFile.sealTwice(kind: Self.kind, version: Self.version, body: body)
   }
 
@@ -103,6 +108,7 @@ public struct Manifest: Hashable, Sendable {
       version >= 2
       ? try ProducerStates(from: &reader, version: version, endOffset: checkpointOffset) : ProducerStates()
     cleaned = version >= 3 ? try CleanedState(from: &reader, version: version) : CleanedState(start: logStartOffset)
+    highWatermark = flags & Self.watermarkFlag != 0 ? Offset(try reader.number(Int64.self)) : logStartOffset
     try reader.finish()
     guard isPlausible else { throw reader.fault("its offsets do not fit together") }
   }
@@ -110,7 +116,7 @@ public struct Manifest: Hashable, Sendable {
   init(
     partition: TopicPartition, logStartOffset: Offset, checkpointOffset: Offset, isClean: Bool,
     segments: [Segment], epochs: LeaderEpochHistory, producers: ProducerStates, cleaned: CleanedState,
-    keepsEpochFile: Bool
+    keepsEpochFile: Bool, highWatermark: Offset
   ) {
     self.partition = partition
     self.logStartOffset = logStartOffset
@@ -121,6 +127,7 @@ public struct Manifest: Hashable, Sendable {
     self.producers = producers
     self.cleaned = cleaned
     self.keepsEpochFile = keepsEpochFile
+    self.highWatermark = min(max(highWatermark, logStartOffset), checkpointOffset)
   }
 
   private var isPlausible: Bool {
@@ -128,7 +135,7 @@ public struct Manifest: Hashable, Sendable {
       checkpointOffset.rawValue < Int64.max - Int64(Int32.max)
     else { return false }
     return zip(segments, segments.dropFirst()).allSatisfy { $0.base < $1.base }
-      && first.base <= logStartOffset && logStartOffset <= checkpointOffset
+      && first.base <= logStartOffset && logStartOffset <= highWatermark && highWatermark <= checkpointOffset
       && last.base <= checkpointOffset && checkpointOffset - last.base <= Int64(Int32.max)
       && segments.allSatisfy { $0.sizeInBytes <= Int(Int32.max) }
       && cleaned.cleanedEnd >= .zero && cleaned.cleanedEnd <= cleaned.comparedEnd

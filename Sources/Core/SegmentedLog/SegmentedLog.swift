@@ -64,7 +64,8 @@ public struct SegmentedLog: Sendable {
   public internal(set) var epochs: LeaderEpochHistory
   /// The log's producers.
   public internal(set) var producers: ProducerStates
-  /// Everything before this offset is acknowledged and will not be truncated. Set by the log's owner.
+  /// Everything before this offset is acknowledged and will not be truncated. Set by the log's owner, and kept by
+  /// checkpoints.
   public var highWatermark: Offset
   /// How far the log has been compacted.
   public internal(set) var cleaned: CleanedState
@@ -120,7 +121,7 @@ public struct SegmentedLog: Sendable {
     epochs = manifest.epochs
     epochs.reserveFirst()
     producers = manifest.producers
-    highWatermark = manifest.logStartOffset
+    highWatermark = manifest.highWatermark
     cleaned = manifest.cleaned
     epochFile = manifest.keepsEpochFile ? .absent : .unkept
     segments = manifest.segments.map {
@@ -156,7 +157,7 @@ public struct SegmentedLog: Sendable {
     let manifest = Manifest(
       partition: partition, logStartOffset: logStartOffset, checkpointOffset: logStartOffset, isClean: true,
       segments: [segment], epochs: LeaderEpochHistory(), producers: ProducerStates(),
-      cleaned: CleanedState(start: logStartOffset), keepsEpochFile: true)
+      cleaned: CleanedState(start: logStartOffset), keepsEpochFile: true, highWatermark: logStartOffset)
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     effects.append(.createSegment(segment.id))
     effects.append(log.manifestEffect(isClean: true))
@@ -352,7 +353,8 @@ public struct SegmentedLog: Sendable {
           id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,
           timeIndexBytes: $0.timeIndexBytes, createdAt: $0.createdAt, newest: $0.newest,
           checksums: $0.checksums)
-      }, epochs: epochs, producers: producers, cleaned: cleaned, keepsEpochFile: epochFile != .unkept)
+      }, epochs: epochs, producers: producers, cleaned: cleaned, keepsEpochFile: epochFile != .unkept,
+      highWatermark: highWatermark)
     let checkpoint = Checkpoint(
       number: checkpointsCount, end: end, isClean: isClean, logStartOffset: logStartOffset,
       offsetIndexBytes: index.offsetBytes,

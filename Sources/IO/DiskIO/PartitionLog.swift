@@ -270,8 +270,11 @@ public final class PartitionLog {
     ask()
   }
 
-  /// Notes that everything before `offset` has been acknowledged and will not be truncated.
-  public func acknowledged(before offset: Offset) { log.highWatermark = offset }
+  /// Everything before this offset has been acknowledged and will not be truncated. Set by the owner.
+  public var highWatermark: Offset {
+    get { log.highWatermark }
+    set { log.highWatermark = newValue }
+  }
 
   /// Forgets producers that have not written since `time`.
   public func forgetProducers(before time: Timestamp) { log.forgetProducers(before: time) }

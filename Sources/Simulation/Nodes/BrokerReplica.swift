@@ -50,7 +50,7 @@ final class BrokerReplica {
     self.storage = storage
     partition = Partition(
       id: place, topic: assignment.topic, broker: broker.id, configuration: assignment.configuration,
-      log: storage.log.ends)
+      log: storage.log.ends, highWatermark: storage.log.highWatermark)
     world.cleaningChecker.watch(place, assignment.configuration)
     lastHeard = world.now
     comparedTo = storage.log.logStartOffset

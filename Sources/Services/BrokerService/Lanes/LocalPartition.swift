@@ -69,7 +69,7 @@ final class LocalPartition {
     log = PartitionLog(opened, on: lane.disk)
     state = Partition(
       id: assignment.place, topic: assignment.topic, broker: broker, configuration: assignment.configuration,
-      log: log.ends)
+      log: log.ends, highWatermark: log.highWatermark)
     ear = LogEar(self)
     log.owner = ear
     update(assignment)
@@ -258,7 +258,7 @@ final class LocalPartition {
       if let append = appends.remove(id) { refused(append, refusal) }
       deletions.removeValue(forKey: id)?(.failure(refusal))
     case .highWatermarkMoved(let offset):
-      log.acknowledged(before: offset)
+      log.highWatermark = offset
       lane.replication.logGrew(self)
       readers?.callPaced(on: loop)
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
