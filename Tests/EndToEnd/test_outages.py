@@ -41,6 +41,24 @@ def test_the_requests_of_a_stream_wait_for_a_leader_together(cluster):
     assert len(answers) == 200 and all(answer.HasField("error") for answer in answers)
 
 
+def test_a_reader_up_to_the_end_keeps_its_end_when_the_leader_is_lost(tmp_path):
+    with Cluster(tmp_path) as cluster:
+        def write(count, size):
+            for _ in range(count):
+                cluster.broker().Produce(broker.ProduceRequest(topic="long", records=[record(b"x" * size)]), timeout=30)
+
+        cluster.create_topic("long")
+        # More than all buffers on the way take.
+        write(400, 400_000)
+        write(1, 1)
+        reader = cluster.begin("consume", "long", "--from", "beginning", "--until-end")
+        assert reader.stdout.readline()
+        write(10, 1)
+        os.kill(cluster.pid("broker-1"), signal.SIGKILL)
+        assert sum(1 for _ in reader.stdout) == 400
+        assert reader.wait(30) == 0
+
+
 def test_groups_write_little_while_the_coordinator_is_away(tmp_path):
     with Cluster(tmp_path, "--no-restart") as cluster:
         def end():

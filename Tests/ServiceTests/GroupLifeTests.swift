@@ -46,6 +46,23 @@ struct GroupLifeTests {
     for reader in readers where !reader.hasVanished { #expect(reader.failure == nil) }
   }
 
+  @Test(
+    "a group that starts at the end commits the start of an added partition too, or it would skip its records later")
+  func addedPartition() async throws {
+    try await LocalCluster.with(.init()) { cluster in
+      try await cluster.createTopic("t", partitions: 1)
+      let client = try await cluster.client()
+      var options = GroupConsumerOptions()
+      options.resetPolicy = .latest
+      let member = client.groupConsumer(group: "g", topics: ["t"], options)
+      let reading = Task { for try await _ in member.records {} }
+      defer { reading.cancel() }
+      try await until("it has joined") { try await member.assignment.count == 1 }
+      _ = try await client.admin.alterTopic("t", partitions: 2)
+      try await until("both starts are committed") { try await client.admin.committedOffsets(group: "g").count == 2 }
+    }
+  }
+
   @Test("a member that joins or leaves takes only what moves: all other partitions go on")
   func incremental() async throws {
     try await scene(members: 1) { cluster, readers, writer in

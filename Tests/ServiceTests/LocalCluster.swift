@@ -313,14 +313,14 @@ actor LocalCluster {
   }
 
   /// A client of the library with these bootstrap nodes; all nodes if none is given.
-  func client(_ bootstrap: NodeID...) throws -> NewswireClient {
+  func client(_ bootstrap: NodeID..., rack: String = "") throws -> NewswireClient {
     let known = bootstrap.isEmpty ? Self.all(options) : bootstrap
     let client = try NewswireClient(
       ClientConfiguration(
         bootstrap: known.map { "localhost:\(ports[$0] ?? 0)" }.joined(separator: ","),
         security: .tls(
           authority: "\(folder.path)/node-ca.pem", certificate: "\(folder.path)/alice.pem",
-          key: "\(folder.path)/alice-key.pem"), clientID: "test", requestTimeout: .seconds(60),
+          key: "\(folder.path)/alice-key.pem"), clientID: "test", rack: rack, requestTimeout: .seconds(60),
         connectTimeout: .seconds(60)))
     clients.append(client)
     return client

@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Messages
 import Model
+import NewswireClient
 import Node
 import Testing
 import Transport
@@ -81,6 +82,21 @@ struct RackTests {
       await cluster.stop(.broker(near))
       try await produce(cluster, 100..<150, through: leader)
       #expect(try await live == Array(0..<150))
+    }
+  }
+
+  @Test("the library reads from the leader while the replica in its rack fails, but counts as in sync")
+  func failingReplica() async throws {
+    try await LocalCluster.with(.init(brokers: 3, hasRacks: true)) { cluster in
+      try await cluster.createTopic("t", partitions: 1)
+      try await produce(cluster, 0..<1)
+      let topic = try await cluster.view(.broker(1)).image.topic(named: TopicName("t"))
+      let leader = try #require(topic?.partitions[0].leader?.rawValue)
+      let near = leader % 3 + 1
+      await cluster.stop(.coordinator(1))
+      await cluster.stop(.broker(near))
+      let consumer = try await cluster.client(.broker(leader), rack: "r\(near)").consumer()
+      #expect(try await consumer.records("t", from: .beginning).first { _ in true }?.offset == 0)
     }
   }
 }

@@ -50,7 +50,7 @@ extension Admin {
       let request = NewswireV1.ListOffsetsRequest(
         partitions: queries.map { .init(topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message) })
       let answer = try await cluster.call(
-        broker: leader, NewswireV1.Broker.listOffsets, request, timeout: Self.leaderPatience)
+        broker: leader, NewswireV1.Broker.listOffsets, request, timeout: Self.leaderPatience, isForwardable: true)
       return answer.partitions.map { found in
         (
           TopicPartition(found.topic, found.partition), found.error,
@@ -70,17 +70,14 @@ extension Admin {
   /// Deletes records. Returns the offset of the first remaining readable record in each partition.
   @discardableResult
   public func deleteRecords(_ bounds: [TopicPartition: DeletionBound]) async throws -> [TopicPartition: Int64] {
-    try await atLeaders(bounds) { leader, bounds in
+    // A retry of "everything" would delete what has been written since.
+    let ends = try await listOffsets(bounds.filter { $0.value == .everything }.mapValues { _ in .latest })
+    var offsets = ends.compactMapValues(\.offset)
+    for case (let partition, .offset(let offset)) in bounds { offsets[partition] = offset }
+    return try await atLeaders(offsets) { leader, offsets in
       let request = NewswireV1.DeleteRecordsRequest(
-        partitions: bounds.map { partition, bound in
-          let before: NewswireV1.DeleteRecordsPartition.OneOfBefore =
-            switch bound {
-            case .offset(let offset): .beforeOffset(offset)
-            case .everything: .everything(true)
-            }
-          return .init(topic: partition.topic, partition: partition.partition, before: before)
-        })
-      let answer = try await cluster.call(broker: leader, NewswireV1.Broker.deleteRecords, request)
+        partitions: offsets.map { .init(topic: $0.topic, partition: $0.partition, before: .beforeOffset($1)) })
+      let answer = try await cluster.call(broker: leader, NewswireV1.Broker.deleteRecords, request, isForwardable: true)
       return answer.partitions.map { (TopicPartition($0.topic, $0.partition), $0.error, $0.logStartOffset) }
     }
   }

@@ -93,15 +93,20 @@ final class Cluster: Sendable {
     link.execute { $0.apply(.init(answer)) }
   }
 
-  /// Calls the given broker, or another one that forwards the call.
+  /// Calls the given broker, or another one that forwards the call. One that `isForwardable` takes that way after
+  /// its first failure to get through.
   func call<Request: Message, Answer: Message>(
-    broker: Int32, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil
+    broker: Int32, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil,
+    isForwardable: Bool = false
   ) async throws -> Answer {
     try checkOpen()
     let isKnown = try await run(link) { $0.cache.address(.broker, broker) != nil }
     if !isKnown { try await learnNodes(timeout, again: true) }
     return try await call({ [$0.route(to: broker).channel] }, method, request, timeout: timeout) { error in
-      try await self.run(self.link) { $0.route(to: broker).explained(error) }
+      try await self.run(self.link) { link in
+        defer { if isForwardable, error.reason == .unavailable { link.noteUnreachable(broker) } }
+        return link.route(to: broker).explained(error)
+      }
     }
   }
 

@@ -137,7 +137,7 @@ final class ConsumeSession {
   ///
   /// With `untilEnd`, always the leader, because only the leader knows the current end.
   private func source(of partition: TopicPartition) -> Int32? {
-    let isFar = untilEnd || leadersOnly[partition].map { $0 > loop.now } ?? false
+    let isFar = untilEnd || leadersOnly[partition] != nil
     return link.cache.reader(of: partition, rack: isFar ? "" : rack)
   }
 
@@ -182,6 +182,9 @@ final class ConsumeSession {
 
   private func carryOn() {
     guard !isClosed else { return }
+    leadersOnly = leadersOnly.filter { $0.value > loop.now }
+    // Those that have failed together return together.
+    if let first = leadersOnly.values.min() { wake(first + .seconds(1)) }
     if haveLeadersChanged { plan.leadersChanged { source(of: $0) } }
     haveLeadersChanged = false
     perform(plan.plan(now: loop.now) { source(of: $0) })
@@ -227,6 +230,8 @@ final class ConsumeSession {
     let call = CallOptions(metadata: route.isDirect ? CallMetadata.direct : Metadata())
     let stream = ConsumeStream(session: self, id: id, leader: leader, route: route, starts: starts)
     streams[id] = stream
+    // Given the rack, a leader would refer to the very replica that is being avoided.
+    let rack = starts.allSatisfy { link.cache.leader(of: $0.partition) == leader } ? "" : rack
     let request = NewswireV1.ConsumeRequest(
       partitions: starts.map { start in
         NewswireV1.ConsumePartition(
@@ -252,6 +257,11 @@ final class ConsumeSession {
 
   fileprivate func received(_ answer: NewswireV1.ConsumeResponse, on stream: ConsumeStream) {
     let partition = TopicPartition(answer.topic, answer.partition)
+    guard plan.reads(partition, on: stream.id) else {
+      guard answer.error == nil else { return }
+      plan.strayed(partition, on: stream.id)
+      return carryOnSoon()
+    }
     if let detail = answer.error {
       let error = NewswireError(detail)
       link.learn(partition, from: error)
@@ -266,9 +276,9 @@ final class ConsumeSession {
     {
       return isWrong(partition, on: stream, finding)
     }
-    let isWanted = plan.received(
+    let answer = untilEnd ? answer.ending(at: plan.end(of: partition, highWatermark: answer.highWatermark)) : answer
+    plan.received(
       partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith, isEnd: answer.end)
-    guard isWanted else { return }
     if known == nil { noteStart(of: partition, answer, on: stream) }
     stream.positions[partition] = answer.nextOffset
     if !wrong.isEmpty { wrong[partition] = nil }
@@ -362,6 +372,25 @@ final class ConsumeStream: ClientStreamHandler {
   func onClosed(_ status: Status) {
     session?.ended(self, status)
     call = nil
+  }
+}
+
+extension NewswireV1.ConsumeResponse {
+  /// The answer without the batches from `limit` on, and marked as the last one if it reaches there.
+  fileprivate func ending(at limit: Int64) -> Self {
+    var answer = self
+    answer.end = end || nextOffset >= limit
+    guard nextOffset > limit, let slice = batches.slice else { return answer }
+    slice.withUnsafeBytes { bytes in
+      var batches = RecordBatchSequence(bytes)
+      while let batch = try? batches.next() {
+        guard batch.header.baseOffset.rawValue >= limit else { continue }
+        answer.batches = .bytes(slice[0..<batches.position - batch.bytes.count])
+        answer.nextOffset = batch.header.baseOffset.rawValue
+        return
+      }
+    }
+    return answer
   }
 }
 

@@ -42,6 +42,8 @@ struct FetchPlan {
     var leaderEpoch: Int32?
     var reading = Reading.waits(until: nil)
     var failures = 0
+    /// The first high watermark heard of, for a reader that stops there.
+    var end: Int64?
     /// When nodes started to report that the topic does not exist; nil if the last one knew it.
     var unknownSince: Instant?
   }
@@ -113,11 +115,26 @@ struct FetchPlan {
     }
   }
 
-  /// Records have arrived. Returns false if they are no longer wanted.
+  /// True if the partition is read on this stream.
+  func reads(_ partition: TopicPartition, on id: StreamID) -> Bool { entries[partition]?.reading == .read(id) }
+
+  /// Records have arrived on a stream that their partition has left. Its broker would go on sending them.
+  mutating func strayed(_ partition: TopicPartition, on id: StreamID) {
+    if entries[partition]?.reading != .ended { close(id) }
+  }
+
+  /// Where to stop reading up to the end. A stream that is opened later would go further.
+  mutating func end(of partition: TopicPartition, highWatermark: Int64) -> Int64 {
+    let end = entries[partition]?.end ?? highWatermark
+    entries[partition]?.end = end
+    return end
+  }
+
+  /// Records have arrived.
   mutating func received(
     _ partition: TopicPartition, on id: StreamID, nextOffset: Int64, leaderEpoch: Int32? = nil, isEnd: Bool
-  ) -> Bool {
-    guard entries[partition]?.reading == .read(id) else { return false }
+  ) {
+    guard reads(partition, on: id) else { return }
     entries[partition]!.position = .offset(nextOffset)
     // A new leader that vouches for nothing yet leaves the position in the epoch that it had.
     if let leaderEpoch { entries[partition]!.leaderEpoch = leaderEpoch }
@@ -127,7 +144,6 @@ struct FetchPlan {
       entries[partition]!.reading = .ended
       streams[id]!.partitions.remove(partition)
     }
-    return true
   }
 
   /// A partition cannot be read on this stream, which continues for the others.
@@ -135,7 +151,7 @@ struct FetchPlan {
     _ partition: TopicPartition, on id: StreamID, error: NewswireError, now: Instant,
     using generator: inout some RandomNumberGenerator
   ) {
-    guard entries[partition]?.reading == .read(id) else { return }
+    guard reads(partition, on: id) else { return }
     streams[id]!.partitions.remove(partition)
     if streams[id]!.partitions.isEmpty { close(id) }
     fail(partition, error, now, using: &generator)

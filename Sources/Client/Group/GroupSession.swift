@@ -302,7 +302,10 @@ final class GroupSession {
       } else {
         switch options.resetPolicy {
         case .earliest: starts.append(.init(partition: partition, position: .beginning))
-        case .latest: starts.append(.init(partition: partition, position: isNew(partition, token) ? .beginning : .end))
+        case .latest where isNew(partition, token):
+          token.advance(to: 0, leaderEpoch: 0)
+          starts.append(.init(partition: partition, position: .beginning))
+        case .latest: starts.append(.init(partition: partition, position: .end))
         case .fail:
           return queue.finish(
             NewswireError(

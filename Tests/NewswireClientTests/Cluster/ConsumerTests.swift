@@ -277,4 +277,13 @@ struct ConsumerTests {
     await client.close()
     await cluster.stop()
   }
+
+  @Test("a deletion of everything names its offset, which is safe to repeat, and goes around an unreachable leader")
+  func deletion() async throws {
+    let (cluster, client) = try await filled(20, brokers: 2)
+    await cluster.stop(1)
+    #expect(try await client.admin.deleteRecords([TopicPartition("t", 0): .everything]) == [TopicPartition("t", 0): 20])
+    await client.close()
+    await cluster.stop()
+  }
 }

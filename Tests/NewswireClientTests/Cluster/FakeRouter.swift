@@ -96,6 +96,13 @@ extension FakeCluster {
     router.serverStreaming(NewswireV1.Broker.consume) { [self] request, writer, context in
       try await consume(request, writer, context, at: id)
     }
+    router.unary(NewswireV1.Broker.deleteRecords) { [self] request, _ in
+      .init(
+        partitions: try request.partitions.map { asked in
+          guard case .beforeOffset(let offset) = asked.before else { throw refusal(.unsupported) }
+          return .init(topic: asked.topic, partition: asked.partition, logStartOffset: offset)
+        })
+    }
     router.unary(NewswireV1.Broker.listOffsets) { [self] request, context in
       .init(
         partitions: try request.partitions.map { asked in

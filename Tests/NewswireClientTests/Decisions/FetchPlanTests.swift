@@ -30,9 +30,9 @@ struct FetchPlanTests {
     var plan = FetchPlan(resetPolicy: policy)
     plan.assign([start(a)])
     _ = plan.plan(now: .ms(0)) { _ in 1 }
-    _ = plan.received(a, on: 1, nextOffset: 10, leaderEpoch: 3, isEnd: false)
+    plan.received(a, on: 1, nextOffset: 10, leaderEpoch: 3, isEnd: false)
     // From a leader whose high watermark is still behind.
-    _ = plan.received(a, on: 1, nextOffset: 10, leaderEpoch: nil, isEnd: false)
+    plan.received(a, on: 1, nextOffset: 10, leaderEpoch: nil, isEnd: false)
     let moved = plan.plan(now: .ms(0)) { _ in 2 }
     #expect(moved.last == .open(2, leader: 2, [.init(partition: a, position: .offset(10), leaderEpoch: 3)]))
     let fenced = NewswireError(.fencedLeaderEpoch, "epoch 3 ended earlier", metadata: ["end_offset": "5"])
@@ -43,6 +43,14 @@ struct FetchPlanTests {
     } else {
       #expect(policy == .latest && effects == [.open(3, leader: 2, [start(a, .offset(5))])])
     }
+  }
+
+  @Test("a stream that goes on sending a partition which has moved is opened again without it")
+  func stray() {
+    var plan = reading()
+    #expect(plan.plan(now: .ms(0)) { $0 == a ? 2 : 1 } == [.open(2, leader: 2, [start(a)])])
+    plan.strayed(a, on: 1)
+    #expect(plan.plan(now: .ms(0)) { $0 == a ? 2 : 1 } == [.cancel(1), .open(3, leader: 1, [start(b, .offset(7))])])
   }
 
   @Test("one stream for each leader")
@@ -82,12 +90,13 @@ struct FetchPlanTests {
   @Test("a partition that goes is cut out, and the rest of its stream goes on where it was")
   func cutOut() {
     var plan = reading()
-    #expect(plan.received(b, on: 1, nextOffset: 20, isEnd: false) == true)
+    #expect(plan.reads(b, on: 1))
+    plan.received(b, on: 1, nextOffset: 20, isEnd: false)
     plan.unassign([a])
     #expect(plan.plan(now: .ms(0)) { _ in 1 } == [.cancel(1), .open(2, leader: 1, [start(b, .offset(20))])])
-    #expect(plan.received(a, on: 1, nextOffset: 5, isEnd: false) == false)
-    #expect(plan.received(b, on: 1, nextOffset: 30, isEnd: false) == false)
-    #expect(plan.received(b, on: 2, nextOffset: 30, isEnd: false) == true)
+    #expect(!plan.reads(a, on: 1))
+    #expect(!plan.reads(b, on: 1))
+    #expect(plan.reads(b, on: 2))
     plan.unassign([b])
     #expect(plan.plan(now: .ms(0)) { _ in 1 } == [.cancel(2)])
   }
@@ -95,10 +104,11 @@ struct FetchPlanTests {
   @Test("a partition that got another leader is read there, from where it was")
   func leaderChange() {
     var plan = reading()
-    #expect(plan.received(a, on: 1, nextOffset: 9, isEnd: false) == true)
+    #expect(plan.reads(a, on: 1))
+    plan.received(a, on: 1, nextOffset: 9, isEnd: false)
     #expect(plan.plan(now: .ms(0)) { $0 == a ? 2 : 1 } == [.open(2, leader: 2, [start(a, .offset(9))])])
-    #expect(plan.received(a, on: 1, nextOffset: 10, isEnd: false) == false)
-    #expect(plan.received(b, on: 1, nextOffset: 10, isEnd: false) == true)
+    #expect(!plan.reads(a, on: 1))
+    #expect(plan.reads(b, on: 1))
   }
 
   @Test("a refused partition waits, asks for the leader, and is read again; the others go on")
@@ -112,7 +122,7 @@ struct FetchPlanTests {
       Issue.record("\(first)")
       return
     }
-    #expect(plan.received(b, on: 1, nextOffset: 8, isEnd: false) == true)
+    #expect(plan.reads(b, on: 1))
     #expect(plan.plan(now: at) { $0 == a ? 3 : 1 } == [.open(2, leader: 3, [start(a)])])
   }
 
@@ -120,7 +130,7 @@ struct FetchPlanTests {
   func brokenStream() {
     var plan = reading()
     var random = random
-    _ = plan.received(a, on: 1, nextOffset: 4, isEnd: false)
+    plan.received(a, on: 1, nextOffset: 4, isEnd: false)
     plan.streamEnded(1, error: nil, now: .ms(0), using: &random)
     let waiting = plan.plan(now: .ms(0)) { _ in 1 }
     #expect(waiting.contains(.refresh(topic: "t")))
@@ -209,9 +219,11 @@ struct FetchPlanTests {
   @Test("reading is finished when every partition has come to its end")
   func finished() {
     var plan = reading()
-    #expect(plan.received(a, on: 1, nextOffset: 3, isEnd: true) == true)
+    #expect(plan.reads(a, on: 1))
+    plan.received(a, on: 1, nextOffset: 3, isEnd: true)
     #expect(!plan.isFinished && !plan.isDrained(1))
-    #expect(plan.received(b, on: 1, nextOffset: 7, isEnd: true) == true)
+    #expect(plan.reads(b, on: 1))
+    plan.received(b, on: 1, nextOffset: 7, isEnd: true)
     #expect(plan.isFinished && plan.isDrained(1))
     #expect(plan.close() == [.cancel(1)])
   }

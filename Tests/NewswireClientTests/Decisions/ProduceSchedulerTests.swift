@@ -334,6 +334,11 @@ struct ProduceSchedulerTests {
     let careful = RetryRules(repeatsUnknownOutcome: false)
       .verdict(error(.unavailable, isRetriable: true), attempt: 1, openedAt: .ms(0), now: .ms(0), using: &random)
     #expect(careful == .fail)
+    var unsent = error(.unavailable, isRetriable: true)
+    unsent.isUnprocessed = true
+    #expect(
+      RetryRules(repeatsUnknownOutcome: false).verdict(
+        unsent, attempt: 1, openedAt: .ms(0), now: .ms(0), using: &random) != .fail)
   }
 
   @Test("a flush ends when every record before it is answered, whatever came later")

@@ -28,7 +28,7 @@ struct RetryRules: Hashable, Sendable {
 
   private func isWorthwhile(_ error: NewswireError) -> Bool {
     switch error.reason {
-    case _ where error.leavesOutcomeOpen: repeatsUnknownOutcome
+    case _ where error.leavesOutcomeOpen: repeatsUnknownOutcome || error.isUnprocessed
     case .closed: false
     // The broker may not know a newly created topic yet. If the topic was deleted, the metadata says so.
     case _ where error.isOfLateMetadata: true
