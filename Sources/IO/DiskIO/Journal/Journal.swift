@@ -138,11 +138,11 @@ final class Journal: Sendable {
 
   /// Syncs the logs and begins a new file if somebody has removed the current one.
   private func replaceIfUnlinked(_ state: inout State) throws(LogFailure) {
-    let index = state.current
-    guard let file = state.halves[index].file, state.halves[index].link.isBroken(file) else { return }
+    let (index, path) = (state.current, state.halves[state.current].path)
+    guard let file = state.halves[index].file, state.halves[index].link.isBroken(file, at: path) else { return }
     try forgetAll(&state)
-    unlink(state.halves[index].path)
-    state.halves[index] = Half(path: state.halves[index].path)
+    unlink(path)
+    state.halves[index] = Half(path: path)
   }
 
   private func append(
