@@ -274,6 +274,28 @@ struct DamageTests {
           damaged: [try cluster.place("orders", 0): FoundDamage(end: .nothing, leaderEpoch: epoch)])))
   }
 
+  @Test("the last replica alive can be elected uncleanly although its disk is full")
+  func lastOnFullDisk() throws {
+    var cluster = try Cluster(brokers: 2)
+    try cluster.create("orders", assignments: [[2, 1]])
+    let broker = try #require(cluster.image.broker(BrokerID(1)))
+    for _ in 0..<5 {
+      try cluster.ask(
+        .brokerHeartbeat(
+          BrokerHeartbeat(
+            id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset,
+            folderFaults: FolderFaults(full: Set(broker.registration.folders)))))
+      try cluster.pass(.seconds(1), alive: [])
+    }
+    #expect(try state(cluster).leader == nil)
+    let target = ElectLeaders.Target(topic: .name("orders"), partition: PartitionIndex(0))
+    try cluster.ask(
+      .electLeaders(
+        ElectLeaders(
+          partitions: [target], kind: .unclean([cluster.place("orders", 0): [broker.id: .init(end: position(0, 7))]]))))
+    #expect(try state(cluster).leader == broker.id)
+  }
+
   @Test("a failed folder's replicas are as those of a dead broker; a full one's lead only if no other can")
   func folders() throws {
     var cluster = try threeReplicas()

@@ -235,6 +235,19 @@ struct MoveTests {
     #expect(try state(cluster).replicas.map(\.broker) == ids(3))
   }
 
+  @Test("a move that has copied everything, and waits for a replica that stays, holds up no other one")
+  func stayingAway() throws {
+    var policy = quiet()
+    policy.movesAtOnceMax = 1
+    var cluster = try Cluster(brokers: 3, policy: policy)
+    try cluster.create("orders", assignments: [[1, 2], [1, 2]])
+    for index in Int32(0)..<2 { _ = try move(&cluster, index, to: ids(3, 2)).get() }
+    try cluster.pass(.seconds(5), alive: [1, 3])
+    try join(&cluster, 0, isr: ids(1, 3))
+    try cluster.heartbeat(1)
+    #expect(try cluster.partitions("orders").map(\.adding) == [ids(3), ids(3)])
+  }
+
   @Test("a move to a failed folder holds up no other one, and a drain chooses another broker")
   func failedFolder() throws {
     var policy = quiet()

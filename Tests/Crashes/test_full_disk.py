@@ -2,6 +2,7 @@
 repairs everything."""
 
 import os
+import shutil
 import subprocess
 import time
 import uuid
@@ -11,7 +12,7 @@ import pytest
 
 from Crashes.nodes import Nodes
 from Harness import stubs
-from Harness.cluster import until
+from Harness.cluster import Cluster, until
 from Harness.stubs import broker, coordinator, metadata, types
 
 
@@ -151,9 +152,10 @@ def test_a_disk_without_room_for_a_new_log_counts_as_full(cluster_on):
     # Until the group coordinator has taken its shards, their logs would notice.
     time.sleep(3)
     subprocess.run(["dd", "if=/dev/zero", f"of={disk.path}/filler", "bs=4096"], capture_output=True, check=False)
-    cluster.create_topic("more")
+    cluster.create_topic("more", 50)
     request = broker.DescribeLogsRequest()
     until("the report", lambda: cluster.broker().DescribeLogs(request).folders[0].error.reason == "DISK_FULL", 10)
+    assert cluster.log("broker").read_text().count("replica cannot be used") <= 1
 
 
 def test_a_coordinator_with_a_full_disk_refuses_changes_and_serves_reads(cluster_on):
@@ -201,6 +203,24 @@ def test_a_coordinator_with_a_full_disk_refuses_changes_and_serves_reads(cluster
     cluster.kill("coordinator")
     cluster.revive("coordinator")
     until("reads after another start", lambda: refusal(assert_reads_go_on) is None)
+
+
+@pytest.mark.parametrize("words", [("delete", "orders"), ("alter", "orders", "--config", "retention.ms=1")])
+def test_a_full_disk_that_all_nodes_share_can_be_freed(scratch, words):
+    disk = SmallDisk(scratch / "disk", 32 << 20)
+    try:
+        with Cluster(disk.path / "data", environment={"NEWSWIRE_RETENTION_CHECK_INTERVAL": "1s"}) as cluster:
+            cluster.create_topic("orders")
+            for _ in range(30):
+                produce_record(cluster, bytes(500_000))
+            subprocess.run(["dd", "if=/dev/zero", f"of={disk.path}/filler", "bs=4096"], capture_output=True, check=False)
+            changes = (coordinator.DrainBrokerRequest(broker_id=1, cancel=number % 2 == 1) for number in range(10_000))
+            assert_full(until("a full metadata log", lambda: refusal(lambda: cluster.coordinator().DrainBroker(next(changes)))))
+            done = cluster.run("topics", *words)
+            assert done.returncode == 0, done.stderr
+            until("room", lambda: shutil.disk_usage(disk.path).free > 10e6)
+    finally:
+        until("the last process", lambda: subprocess.run(["umount", disk.path], check=False).returncode == 0)
 
 
 @pytest.mark.parametrize("pages", [1, 2, 3])

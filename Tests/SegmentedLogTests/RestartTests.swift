@@ -65,6 +65,7 @@ struct RestartTests {
       }
       #expect(host.log.ends.syncedEndOffset == .zero && host.log.ends.writtenEndOffset == .zero)
       host.ask { log, effects in log.mend(into: &effects) }
+      #expect(host.queue.first?.effect == .giveReserve, "its old segments may be what fills the disk")
       try host.perform()
     }
     host.disk.bytesMax = .max

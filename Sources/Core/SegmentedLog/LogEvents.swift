@@ -72,7 +72,7 @@ extension SegmentedLog {
   public mutating func mend(into effects: inout [LogEffect]) {
     removeWhatWasPutOff(into: &effects)
     guard case .stalled = state, let unwrittenCut else { return }
-    if isRemovalPutOff { effects.append(.giveReserve) }
+    if isRemovalPutOff || !unwrittenCut.dropped.isEmpty { effects.append(.giveReserve) }
     writeCut(unwrittenCut, into: &effects)
   }
 

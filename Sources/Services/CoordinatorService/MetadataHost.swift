@@ -99,6 +99,18 @@ final class MetadataHost {
 
   /// Requests a change. `completion` runs on this loop once the change has been committed or refused.
   func submit(_ request: MetadataRequest, completion: @escaping Completion) {
+    switch request {
+    case .deleteTopics, .alterTopics:
+      // They may be what frees a disk that is shared with a broker.
+      attempt(request) { [me = LoopBound(self, on: loop)] result in
+        guard case .failure(let refusal) = result, refusal.reason == .diskFull else { return completion(result) }
+        me.value.log.giveReserve { me.value.attempt(request, completion: completion) }
+      }
+    default: attempt(request, completion: completion)
+    }
+  }
+
+  private func attempt(_ request: MetadataRequest, completion: @escaping Completion) {
     guard completions.count < Self.requestsMax else {
       let refusal = Refusal(.resourceExhausted, "\(Self.requestsMax) requests are already waiting for the metadata log")
       return completion(.failure(refusal))

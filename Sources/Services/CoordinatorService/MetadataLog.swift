@@ -28,10 +28,13 @@ final class MetadataLog {
   /// decisions. So checkpoints follow closely.
   private static let checkpointBytes = 16 << 10
   private static let checkpointPause = Duration.seconds(1)
+  /// The free space at which a reserve that was used is kept again.
+  private static let reservingFreeMin = 4 << 20
 
   private let folder: LogFolder
   private let thread: DiskThreads
   private let log: PartitionLog
+  private var isReserving = false
   /// Called when more has been synced, and with a failure when everything from `end` on has been given up.
   var onProgress: ((LogFailure?) -> Void)?
 
@@ -40,11 +43,25 @@ final class MetadataLog {
     self.thread = thread
     self.log = log
     log.owner = self
-    _ = thread.loop.schedule(every: Self.checkpointPause) { [weak log, weak thread] in
-      log?.takeCheckpoint()
-      thread?.rest()
-    }
+    _ = thread.loop.schedule(every: Self.checkpointPause) { [weak self] in self?.tidy() }
     log.takeCheckpoint()
+  }
+
+  private func tidy() {
+    log.takeCheckpoint()
+    thread.rest()
+    guard !folder.hasReserve, !isReserving else { return }
+    isReserving = true
+    besideLoop(thread.loop) { [folder] in
+      if (try? folder.space().free) ?? 0 >= Self.reservingFreeMin { folder.keepReserve() }
+    } completion: { [self] in
+      isReserving = false
+    }
+  }
+
+  /// Frees the space that is kept for a full disk, if it still is.
+  func giveReserve(completion: @escaping () -> Void) {
+    besideLoop(thread.loop, { [folder] in folder.giveReserve() }, completion: completion)
   }
 
   /// The offset of the next record.

@@ -87,7 +87,7 @@ extension Draft {
   /// The replicas that could lead and have said how far they reach.
   private func living(_ state: PartitionState, _ ends: [BrokerID: LogReach]) -> [BrokerID] {
     state.replicas.map(\.broker).filter { id in
-      image.broker(id)?.availability(of: state.folder(on: id)) == .active && ends[id] != nil
+      image.broker(id)?.serves(state.folder(on: id)) == true && ends[id] != nil
     }
   }
 

@@ -48,18 +48,13 @@ extension Draft {
   /// It begins even without a leader: if all replicas are lost, an unclean election needs the new one.
   mutating func beginMoves() {
     guard !counts.waitingMoves.isEmpty || !counts.redirectedMoves.isEmpty else { return }
-    var room =
-      policy.movesAtOnceMax
-      - counts.runningMoves.count { place in
-        image.partition(place).map { state in state.leader != nil && state.adding.allSatisfy { !isLost($0, state) } }
-          ?? false
-      }
+    var room = policy.movesAtOnceMax - counts.runningMoves.count { image.partition($0).map(isCopying) ?? false }
     let candidates = counts.redirectedMoves + (room > 0 ? counts.waitingMoves : [])
     guard !candidates.isEmpty else { return }
     let usable = usableBrokers
     var placement: Placement?
     for place in candidates {
-      guard let state = image.partition(place), !state.adding.isEmpty || room > 0 else { continue }
+      guard let state = image.partition(place), !state.hasCopiedAll || room > 0 else { continue }
       let missing = state.target.filter { !state.hasReplica(on: $0) }
       guard missing.allSatisfy({ id in usable.contains { $0.id == id } }) else { continue }
       var places = placement ?? Placement(brokers: usable.map(counts.load))
@@ -68,9 +63,13 @@ extension Draft {
         next.adding += missing
       }
       placement = places
-      if state.adding.isEmpty { room -= 1 }
+      if state.hasCopiedAll { room -= 1 }
       put(begun, at: place)
     }
+  }
+
+  private func isCopying(_ state: PartitionState) -> Bool {
+    state.leader != nil && !state.adding.contains { isLost($0, state) } && !state.hasCopiedAll
   }
 
   /// The brokers that can take new replicas.
@@ -234,4 +233,9 @@ extension PartitionState {
     }
     return next
   }
+}
+
+extension PartitionState {
+  /// True if no replica that is being added is out of sync.
+  var hasCopiedAll: Bool { adding.allSatisfy(isr.contains) }
 }

@@ -125,7 +125,7 @@ extension PartitionState {
   /// Completes a move if its new replicas are in sync and there are enough of them, by removing replicas outside the
   /// target. Returns true if it did.
   private mutating func finishMove(in circumstances: Circumstances) -> Bool {
-    guard !target.isEmpty, target.allSatisfy(hasReplica), adding.allSatisfy(isr.contains) else { return false }
+    guard !target.isEmpty, target.allSatisfy(hasReplica), hasCopiedAll else { return false }
     let staying = isr.filter { target.contains($0) && circumstances.availability($0) == .active && !isDamaged($0) }
     guard staying.count >= circumstances.insyncReplicasMinOfTarget else { return false }
     replicas = target.compactMap { broker in replicas.first { $0.broker == broker } }

@@ -120,6 +120,9 @@ public struct Broker: Hashable, Sendable {
   /// True if the broker can lead a replica in `folder` and is not being drained.
   func isWilling(_ folder: UUID128?) -> Bool { availability(of: folder) == .active && !isDraining }
 
+  /// True if the broker is active and can read a replica in `folder`, which may be full.
+  func serves(_ folder: UUID128?) -> Bool { availability == .active && availability(of: folder) != .fenced }
+
   /// True if the broker can take new replicas.
   var isUsable: Bool { availability == .active && hasPlace }
 

@@ -220,6 +220,9 @@ public final class LogFolder: Sendable {
   /// True if the folder holds its reserve, which allows it to delete data on a full disk.
   public var hasReserve: Bool { cache.reserve.isKept }
 
+  /// Frees the reserve for the next write.
+  public func giveReserve() { cache.reserve.give() }
+
   /// Restores the reserve.
   public func keepReserve() { cache.reserve.keep() }
 

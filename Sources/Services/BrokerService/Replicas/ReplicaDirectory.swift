@@ -92,7 +92,9 @@ final class ReplicaDirectory: DiskKnowledge {
     case .update(let assignment): lanes.owner(of: assignment.place).execute { $0.update(assignment) }
     case .refuse(let place, let refusal): lanes.owner(of: place).execute { $0.add(refusal, for: place) }
     case .reportFailure(let place, let folder, let failure):
-      logger.error("replica cannot be used", ["partition": "\(place)", "cause": "\(failure)"])
+      // What passes is tried again and again, for thousands of replicas.
+      let key = failure.isPassing ? "replica \(folder) \(failure.reason)" : "replica \(place) \(failure)"
+      logger.once(key: key, .error, "replica cannot be used", ["partition": "\(place)", "cause": "\(failure)"])
       if case .diskFull = failure { health.full(folder, failure) }
       if case .disk = failure { health.failed(folder, failure) }
     case .reportLoss(let place): logger.error("replica is missing, and begins empty", ["partition": "\(place)"])
