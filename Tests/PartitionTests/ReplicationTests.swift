@@ -489,6 +489,17 @@ struct FollowerTests {
     #expect(bench.answer(diverged) == [.cutLog(to: Offset(6))])
   }
 
+  @Test("a log that was to begin anew, but could not, does not take its old records for acknowledged")
+  func beginningPutOff() throws {
+    var bench = try Bench()
+    _ = try bench.receiveAsFollower(15, watermark: 4)
+    _ = bench.handle(.leaderConnected(BrokerID(2)))
+    #expect(bench.answer(.beginAt(Offset(100))) == [.emptyLog(beginAt: Offset(100))])
+    _ = bench.handle(.cutPutOff(ends(15, 15, 15)))
+    _ = bench.lead(6, isr: [1], replicas: 3)
+    #expect(bench.partition.highWatermark == Offset(4))
+  }
+
   @Test("a new leader says nothing of what it has from its predecessor and has not written yet: it may be given up")
   func unwrittenTail() throws {
     var bench = try Bench()

@@ -350,6 +350,15 @@ struct DamageTests {
     #expect(host.log.highWatermark == point.place.offset)
   }
 
+  @Test("a high watermark that is meant for refused batches does not count for those that take their place")
+  func watermarkBeyondEnd() throws {
+    let (host, _) = try killed()
+    let end = host.log.logEndOffset
+    host.log.highWatermark = end + 10
+    try host.append(batch(20), epoch: 9)
+    #expect(host.log.highWatermark == end)
+  }
+
   @Test("a manifest survives a change anywhere; one in both of its copies is noticed, as is a missing end")
   func changedManifest() throws {
     let (host, _) = try killed()

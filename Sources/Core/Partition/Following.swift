@@ -111,7 +111,7 @@ extension Partition {
   ) {
     var following = following
     following.stage = .cutting
-    following.highWatermark = offset
+    following.highWatermark = min(following.highWatermark, offset)
     role = .follower(following)
     isCutting = true
     effects.append(.emptyLog(beginAt: offset, producers: producers))

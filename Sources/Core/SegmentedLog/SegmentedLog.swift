@@ -65,8 +65,10 @@ public struct SegmentedLog: Sendable {
   /// The log's producers.
   public internal(set) var producers: ProducerStates
   /// Everything before this offset is acknowledged and will not be truncated. Set by the log's owner, and kept by
-  /// checkpoints.
-  public var highWatermark: Offset
+  /// checkpoints. Never beyond the end, although a follower hears of batches that its log then refuses.
+  public var highWatermark: Offset {
+    didSet { highWatermark = min(highWatermark, end.offset) }
+  }
   /// How far the log has been compacted.
   public internal(set) var cleaned: CleanedState
   /// Incremented when effects already requested must no longer be performed.

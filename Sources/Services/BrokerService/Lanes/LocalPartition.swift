@@ -49,7 +49,7 @@ final class LocalPartition {
   private var readAsFollower: Instant?
   /// True while it does not follow its leader, because its disk hangs.
   private var isSuspended = false
-  /// True while it asks its leader for no batches, because its disk is full. It still hears what it can delete.
+  /// True while it asks its leader for no batches, because its disk takes none. It still hears what it can delete.
   private(set) var awaitsRoom = false
   private static let readersPatience = Duration.seconds(30)
   /// It is visited every turn for this many turns after an event, unless it is the only replica.
@@ -337,7 +337,7 @@ final class LocalPartition {
   private var turnsToVisit: Int? {
     let quiet = lane.visitTurn - eventTurn
     if quiet < Self.restlessTurns && hasOtherReplicas || !early.isEmpty || log.wantsMending { return 1 }
-    if !deletions.isEmpty || state.hasUnsettledStart || isSuspended || awaitsRoom { return 1 }
+    if !deletions.isEmpty || state.hasUnsettledStart || isSuspended { return 1 }
     switch state.role {
     case .leader(let leadership):
       if leadership.inSync.proposal != nil { return 1 }
@@ -345,6 +345,8 @@ final class LocalPartition {
       return leadership.highWatermark < log.logEndOffset || lane.visitTurn - roleTurn <= lagTurns ? 1 : nil
     case .follower:
       if state.watchesTime || !holdsAll { return 1 }
+      // Not every turn, so that it can rest.
+      if awaitsRoom { return 2 }
       guard !log.passesCache, let readAsFollower else { return nil }
       return Int((readAsFollower + Self.readersPatience - loop.now) / BrokerLane.visitInterval) + 1
     case .leaderless, .failed: return nil
