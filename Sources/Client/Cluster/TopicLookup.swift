@@ -116,7 +116,11 @@ final class TopicLookup {
     let now = link.loop.now
     let isUnknown = error.reason == .unknownTopic
     let isWorthwhile = isUnknown ? now < waiter.patience : error.isRetriable && now < waiter.deadline
-    guard isWorthwhile else { return finish(topic, .failure(error)) }
+    guard isWorthwhile else {
+      finish(topic, .failure(error))
+      if isUnknown { link.noteUnknown(topic) }
+      return
+    }
     if !isUnknown { attempts += 1 }
     link.willRetry(after: error)
     again { $0.ask(for: topic) }

@@ -49,26 +49,27 @@ public final class Producer: Sendable {
 
   /// Writes a record and returns its position.
   ///
-  /// Waits for buffer space, for the batch to be sent and for the acknowledgement, across leader changes and retries,
-  /// up to the delivery timeout. Cancelling the task stops the waiting, not the writing: a record that was accepted is
-  /// still written.
+  /// Waits for buffer space, and then up to the delivery timeout for the acknowledgement, across leader changes and
+  /// retries. Cancelling the task stops the waiting, not the writing: a record that was accepted is still written.
   @discardableResult
   public nonisolated(nonsending) func send(_ record: ProducerRecord) async throws -> RecordMetadata {
+    var fullSince: Instant?
     while true {
       let generation = shared.gate.generation
       let (outcome, answer) = add(record, isAwaited: true)
       if let answer { return try await answer.wait() }
-      try await makeRoom(for: record.topic, outcome, generation)
+      try await makeRoom(for: record.topic, outcome, generation, &fullSince)
     }
   }
 
   /// Buffers a record for sending. Waits only while the buffer is full or the topic's metadata is being looked up.
   public nonisolated(nonsending) func enqueue(_ record: ProducerRecord) async throws {
+    var fullSince: Instant?
     while true {
       let generation = shared.gate.generation
       let outcome = add(record).outcome
       if case .appended = outcome { return }
-      try await makeRoom(for: record.topic, outcome, generation)
+      try await makeRoom(for: record.topic, outcome, generation, &fullSince)
     }
   }
 
@@ -165,10 +166,16 @@ public final class Producer: Sendable {
   }
 
   /// Waits for whatever kept the record from being accepted, or throws if it can never be accepted.
-  private func makeRoom(for topic: String, _ outcome: RecordAccumulator.Outcome, _ generation: Int) async throws {
+  private func makeRoom(
+    for topic: String, _ outcome: RecordAccumulator.Outcome, _ generation: Int, _ fullSince: inout Instant?
+  ) async throws {
     switch outcome {
     case .appended: return
-    case .full: try await shared.gate.wait(after: generation)
+    case .full:
+      let now = monotonicNow()
+      if let fullSince, now - fullSince > options.deliveryTimeout { throw refusal(outcome, topic) }
+      fullSince = fullSince ?? now
+      try await shared.gate.wait(after: generation)
     case .unknownTopic:
       if shared.isClosed { throw NewswireError.closed("the producer") }
       // This caller gets the outcome, so `tryEnqueue` need not report it later.
@@ -192,7 +199,12 @@ public final class Producer: Sendable {
         .messageTooLarge,
         "a record for topic \(topic) takes \(bytes) bytes, more than the producer's \(options.recordBytesMax); "
           + "split it, or raise recordBytesMax and the topic's max.message.bytes")
-    case .appended, .full, .unknownTopic: .closed("the producer")
+    case .full:
+      NewswireError(
+        .resourceExhausted,
+        "a record for topic \(topic) found no room in the producer's buffer within \(options.deliveryTimeout), and was "
+          + "not sent; see `newswire partitions list --unhealthy`, or write more slowly", isRetriable: true)
+    case .appended, .unknownTopic: .closed("the producer")
     }
   }
 }

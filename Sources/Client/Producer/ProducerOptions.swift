@@ -62,14 +62,15 @@ public struct ProducerOptions: Sendable {
   /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies.
   public var recordBytesMax = 1 << 20
   /// The memory for unacknowledged records, in bytes. When it is full, callers wait. Small batches that are copied
-  /// into one request can take more for as long as it is in flight.
+  /// into one request can take more for as long as it is in flight, and so can one record that is larger than a batch.
   public var bufferBytes = 64 << 20
   /// The maximum number of requests in flight to one broker. Each partition has at most five of them, or one if records
   /// are not numbered, so that order is kept. Partitions with nothing in flight may exceed this limit, up to 1,024,
   /// as long as their total size stays within `2 * requestsInFlight * requestBytes`. With 1, there is never more than one.
   public var requestsInFlight = 5
   /// How long a record may take from `send` to its acknowledgement, including retries. If a broker hangs, up to two
-  /// more seconds can pass before the record is given up. It includes `linger`.
+  /// more seconds can pass before the record is given up. It includes `linger`. A wait for room in the buffer comes on top:
+  /// a caller that has waited this long fails the next time that others take the room.
   public var deliveryTimeout: Duration = .seconds(120)
   /// How long the replicas may take to acknowledge one request.
   public var requestTimeout: Duration = .seconds(30)

@@ -80,6 +80,10 @@ final class ProducerShared: Sendable {
     intake.withLock { $0.accumulator.limitBatches(of: topic, to: bytes) }
   }
 
+  func forgetPartitions(of topic: String) { intake.withLock { $0.accumulator.forgetPartitions(of: topic) } }
+
+  func sealOldBatches(now: Instant) { intake.withLock { $0.accumulator.sealOldBatches(now: now) } }
+
   func knows(_ topic: String) -> Bool { intake.withLock { $0.accumulator.partitionCount(of: topic) != nil } }
 
   func collect(now: Instant, isIdle: Bool) -> RecordAccumulator.Collected {

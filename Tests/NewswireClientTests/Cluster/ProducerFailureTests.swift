@@ -9,13 +9,18 @@ struct ProducerFailureTests {
     let errors = Mutex<[NewswireError?]>([])
 
     func wait(for count: Int) async throws {
-      while errors.withLock({ $0.count < count }) { try await Task.sleep(for: .milliseconds(5)) }
+      let deadline = ContinuousClock.now + .seconds(40)
+      while errors.withLock({ $0.count < count }) {
+        try #require(.now < deadline, "fewer than \(count) outcomes have been told")
+        try await Task.sleep(for: .milliseconds(5))
+      }
     }
   }
 
   /// Runs `body` with a producer that has written one record to topic "t", which has three partitions.
   private func withProducer(
-    deliveryTimeout: Duration = .seconds(60), _ body: (FakeCluster, Producer, Outcomes) async throws -> Void
+    deliveryTimeout: Duration = .seconds(60), with change: (inout ProducerOptions) -> Void = { _ in },
+    _ body: (FakeCluster, Producer, Outcomes) async throws -> Void
   ) async throws {
     let cluster = try await FakeCluster()
     cluster.create("t", partitions: 3)
@@ -24,6 +29,7 @@ struct ProducerFailureTests {
     var options = ProducerOptions()
     options.deliveryTimeout = deliveryTimeout
     options.onAcknowledgement = { told in outcomes.errors.withLock { $0.append(told.error) } }
+    change(&options)
     let producer = client.producer(options)
     try await producer.send(record("first"))
     try await body(cluster, producer, outcomes)
@@ -117,6 +123,100 @@ struct ProducerFailureTests {
       #expect(isAccepted)
       let error = await #expect(throws: NewswireError.self) { try await enqueue(to: "none") }
       #expect(error?.reason == .unknownTopic)
+    }
+  }
+
+  private static func stopping(_ options: inout ProducerOptions) {
+    (options.afterFailure, options.batchBytes, options.requestBytes) = (.stop, 1024, 1024)
+  }
+
+  @Test("a producer that is to stop does not close the gap when it gives earlier records new numbers")
+  func stopsWhileRenumbering() async throws {
+    try await withProducer(with: Self.stopping) { cluster, producer, _ in
+      cluster.state.withLock {
+        $0.topics["t"]!.logs[0].producers = [:]
+        $0.messageBytesMax = 2000
+        $0.faults = Array(repeating: .delay(.milliseconds(500)), count: 2)
+      }
+      let values = (0..<8).map { "\($0)" + String(repeating: " ", count: $0 == 1 ? 3000 : 1000) }
+      for value in values { try await producer.enqueue(record(value)) }
+      let error = await #expect(throws: NewswireError.self) { try await producer.close() }
+      #expect(error?.reason == .messageTooLarge)
+      let written = try cluster.values("t", 0).map(\.first)
+      #expect(written == ["f", "0"])
+    }
+  }
+
+  @Test("a producer that stops while nobody waits for it to close tells of all its records")
+  func stopsWhileClosing() async throws {
+    let oneAtATime: (inout ProducerOptions) -> Void = { ($0.afterFailure, $0.requestsInFlight) = (.stop, 1) }
+    try await withProducer(with: oneAtATime) { cluster, producer, outcomes in
+      cluster.state.withLock { ($0.faults, $0.messageBytesMax) = ([.delay(.milliseconds(500))], 1) }
+      for partition: Int32 in 0..<2 { try await producer.enqueue(record("a", to: partition)) }
+      Task { try await producer.close() }.cancel()
+      try await outcomes.wait(for: 3)
+    }
+  }
+
+  @Test("young records are not given up together with old ones that wait for the same leader")
+  func youngAmongOld() async throws {
+    try await withProducer(deliveryTimeout: .seconds(6)) { cluster, producer, outcomes in
+      cluster.lead("t", 0, by: nil)
+      try await Task.sleep(for: .milliseconds(500))
+      try await producer.enqueue(record("old"))
+      try await Task.sleep(for: .seconds(5))
+      let young = Task { try await producer.send(record("young")) }
+      try await outcomes.wait(for: 2)
+      cluster.lead("t", 0, by: 1)
+      _ = try await young.value
+    }
+  }
+
+  @Test("callers do not wait for room for ever")
+  func noRoom() async throws {
+    let small: (inout ProducerOptions) -> Void = { $0.bufferBytes = 1 << 20 }
+    try await withProducer(deliveryTimeout: .seconds(3), with: small) { cluster, producer, _ in
+      cluster.lead("t", 0, by: nil)
+      let large = record(String(repeating: " ", count: 400_000))
+      let callers = (0..<8).map { _ in Task { try await producer.enqueue(large) } }
+      let error = await #expect(throws: NewswireError.self) { for caller in callers { try await caller.value } }
+      #expect(error?.message.contains("found no room") == true)
+    }
+  }
+
+  @Test("a deleted topic takes no records, whose partitions would be wrong in a new topic of that name")
+  func deleted() async throws {
+    try await withProducer { cluster, producer, _ in
+      cluster.state.withLock { $0.topics["t"] = nil }
+      await #expect(throws: NewswireError.self) { try await producer.send(record("a")) }
+      let error = await #expect(throws: NewswireError.self) { try await producer.enqueue(record("b")) }
+      #expect(error?.reason == .unknownTopic)
+      cluster.create("t", partitions: 2)
+      try await producer.send(record("c", to: 1))
+    }
+  }
+
+  @Test("records for a partition that a new topic of the same name lacks fail soon, and say why")
+  func fewerPartitions() async throws {
+    try await withProducer { cluster, producer, outcomes in
+      cluster.lead("t", 2, by: nil)
+      try await producer.enqueue(record("a", to: 2))
+      cluster.create("t", partitions: 1)
+      try await outcomes.wait(for: 2)
+      #expect(outcomes.errors.withLock { $0[1]?.reason } == .partitionOutOfRange)
+    }
+  }
+
+  @Test("the last records for a deleted topic fail soon, also while further ones have it looked up")
+  func deletedWhileSending() async throws {
+    try await withProducer { cluster, producer, outcomes in
+      cluster.state.withLock { $0.topics["t"] = nil }
+      try await producer.enqueue(record("a"))
+      try await Task.sleep(for: .milliseconds(100))
+      let sending = Task { while !Task.isCancelled { _ = try? await producer.send(record("b")) } }
+      defer { sending.cancel() }
+      try await outcomes.wait(for: 2)
+      #expect(outcomes.errors.withLock { $0[1]?.reason } == .unknownTopic)
     }
   }
 }

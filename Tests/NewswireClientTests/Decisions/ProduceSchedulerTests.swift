@@ -363,4 +363,28 @@ struct ProduceSchedulerTests {
       #expect(delay >= .milliseconds(middle) * 0.79 && delay <= .milliseconds(middle) * 1.21)
     }
   }
+
+  @Test("a partition does not wait for its former leader's other requests")
+  func leavesFullLane() {
+    var scheduler = scheduler(requests: 1)
+    for slot in 0..<2 { scheduler.becameReady(slot, leader: 1) }
+    let first = drain(&scheduler, leaders: [1, 1])
+    scheduler.leaderChanged(1, to: 2)
+    #expect(drain(&scheduler, leaders: [1, 2]).map(\.broker) == [2])
+    scheduler.settled(0, first[0].number)
+    #expect(drain(&scheduler, leaders: [1, 2]) == [])
+  }
+
+  @Test("parts behind a gap get new numbers unsent, unless they may have been written", arguments: [false, true])
+  func partsBehindGap(mayBeWritten: Bool) {
+    var scheduler = scheduler(window: 5)
+    scheduler.becameReady(0, leader: 2)
+    let whole = drain(&scheduler, leaders: [2])[0].number
+    if mayBeWritten { scheduler.leaderChanged(0, to: 1) }
+    let parts = scheduler.divide(0, whole, into: Array(repeating: 100, count: 50), leader: 1)
+    #expect(drain(&scheduler, leaders: [1]).count == 5)
+    #expect(fail(&scheduler, parts[0], .messageTooLarge) == .fail)
+    for part in parts[1..<5] { #expect(fail(&scheduler, part, .outOfOrderSequence) == .misplaced) }
+    #expect(scheduler.renumberable(0) == (mayBeWritten ? nil : Array(parts[1...])))
+  }
 }

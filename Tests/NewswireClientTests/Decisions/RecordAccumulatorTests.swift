@@ -380,4 +380,16 @@ struct RecordAccumulatorTests {
     #expect(try records(of: again) == records(of: first))
     #expect(try numbers(first, 2).first == .max - 1)
   }
+
+  @Test("a record that is larger than a batch needs no more free memory than the small ones that it competes with")
+  func largeAmongSmall() {
+    let rig = Rig()
+    let (small, large) = (String(repeating: "x", count: 400), String(repeating: "x", count: 300_000))
+    func isAdded(_ value: String) -> Bool { if case .appended = rig.append(value) { true } else { false } }
+    while isAdded(small) {}
+    #expect(!isAdded(large))
+    _ = rig.accumulator.take(0)
+    #expect(isAdded(large))
+    #expect(!isAdded(large))
+  }
 }

@@ -3,7 +3,7 @@ internal import Synchronization
 
 /// A bounded pool of buffers for unacknowledged records.
 ///
-/// New records get memory only within `bytesMax`. A buffer returns to the pool automatically when its last slice is
+/// New records get no memory once `bytesMax` are in use. A buffer returns to the pool automatically when its last slice is
 /// released, on whichever thread that happens.
 final class BufferPool: Sendable {
   private struct State {
@@ -40,10 +40,11 @@ final class BufferPool: Sendable {
   var outstandingBytes: Int { state.withLock { $0.outstandingBytes } }
 
   /// A buffer of at least `capacity` bytes; nil if that would exceed the limit. `onRoom` then signals when to retry.
-  func allocate(_ capacity: Int) -> ByteStorage? {
+  /// With `mayOverdraw`, any free memory is enough.
+  func allocate(_ capacity: Int, mayOverdraw: Bool = false) -> ByteStorage? {
     let size = Self.rounded(capacity)
     let hasRoom = state.withLock { state in
-      let hasRoom = state.outstandingBytes + size <= bytesMax
+      let hasRoom = state.outstandingBytes + (mayOverdraw ? 1 : size) <= bytesMax
       if hasRoom { state.outstandingBytes += size } else { state.isWanted = true }
       return hasRoom
     }

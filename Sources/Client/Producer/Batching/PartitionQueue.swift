@@ -101,6 +101,11 @@ struct PartitionQueue {
     isOpenDue = false
   }
 
+  /// Seals the open batch if it is ready and older than `age`.
+  mutating func sealIfDue(olderThan age: Duration, now: Instant) {
+    if isOpenDue, let open, now - open.openedAt > age { seal() }
+  }
+
   /// Marks the open batch as ready.
   mutating func openBecameDue() { isOpenDue = open != nil }
 
@@ -162,7 +167,8 @@ struct PartitionQueue {
       // The last batch did not fill, so records trickle in.
       nextCapacity /= 4
     }
-    let fresh = pool.allocate(max(need, nextCapacity)) ?? pool.allocate(need)
+    // Small records would take whatever becomes free before it is enough for a large one.
+    let fresh = pool.allocate(max(need, nextCapacity)) ?? pool.allocate(need, mayOverdraw: need > limits.batchBytes)
     guard let fresh else { return false }
     chunk = fresh
     chunkUsed = 0

@@ -103,6 +103,11 @@ struct RecordAccumulator {
     topics[index].sticky.update(available: available.isEmpty ? all : available)
   }
 
+  /// Takes no records for a deleted topic until its next `update`, which may bring another number of partitions.
+  mutating func forgetPartitions(of name: String) {
+    if let index = topicsByName[name] { topics[index].partitionCount = 0 }
+  }
+
   /// Makes the topic's future batches at most this large, because its brokers refuse larger ones.
   mutating func limitBatches(of name: String, to bytes: Int) {
     guard let index = topicsByName[name] else { return }
@@ -217,6 +222,11 @@ struct RecordAccumulator {
   private mutating func openBecameDue(_ slot: Slot) {
     queues[slot].openBecameDue()
     list(slot)
+  }
+
+  /// Seals batches that have long been waiting to be taken. Their records are all given up together with the oldest.
+  mutating func sealOldBatches(now: Instant) {
+    for slot in queues.indices { queues[slot].sealIfDue(olderThan: limits.requestSpan, now: now) }
   }
 
   /// Takes the next batches of a ready partition; nil if nothing is left.

@@ -110,6 +110,8 @@ struct ProduceScheduler {
     while let lane = turns.popFirst() {
       let broker = lanes[lane].broker
       while let slot = popWaiting(in: lane) {
+        // It has since been queued for a new leader.
+        guard windows[slot].leader == broker else { continue }
         windows[slot].isQueued = false
         let leader = leaderOf(slot)
         guard leader == broker else {
@@ -138,7 +140,7 @@ struct ProduceScheduler {
     guard inFlight < Self.smallRequestsMax(waiting: waitingCount), lanes[lane].bytes < bytesMax else { return nil }
     for _ in 0..<waitingCount {
       guard let slot = lanes[lane].waiting.popFirst() else { break }
-      if !windows[slot].isSending { return slot }
+      if !windows[slot].isSending || windows[slot].leader != lanes[lane].broker { return slot }
       // A few stay in line for the next free place. The others come back when their own request is over.
       if lanes[lane].waiting.count < requestsMax {
         lanes[lane].waiting.append(slot)
@@ -210,6 +212,9 @@ struct ProduceScheduler {
     release(windows[slot].move(number, to: .over))
     if isNumbered { windows[slot].broke() }
   }
+
+  /// The partition finishes its requests, and begins no new ones.
+  mutating func end(_ slot: Slot) { windows[slot].isEnding = true }
 
   /// Replaces a refused request by smaller ones of these sizes. Returns their numbers.
   mutating func divide(
@@ -285,7 +290,7 @@ struct ProduceScheduler {
     guard slot < windows.count,
       windows[slot].leader != leader || orphans.contains(slot) || isNumbered && windows[slot].isSending(besides: leader)
     else { return }
-    windows[slot].leader = leader
+    if windows[slot].leader != leader { (windows[slot].leader, windows[slot].isQueued) = (leader, false) }
     for request in windows[slot].requests where isNumbered {
       guard case .sending(let broker) = request.stage, broker != leader else { continue }
       release(windows[slot].move(request.number, to: .due))

@@ -111,8 +111,9 @@ extension ProduceSender {
   /// because the producer was silent for long, or because acknowledged records were lost. A loss is detected and
   /// reported first. The new epoch fences everything sent before.
   func renumber(_ slot: Slot) {
-    guard let misplaced = scheduler.renumberable(slot) else { return }
+    guard scheduler.renumberable(slot) != nil else { return }
     if doubts[slot] != nil { return clearDoubt(slot) }
+    if options.afterFailure == .stop { endAtGap(slot) }
     if numbers[slot]?.beginAnew() != true {
       // All epochs of this ID are used up; a new ID starts at epoch 0.
       if let worn = numbers[slot].take() { identity?.discard(worn.next.id) }
@@ -122,13 +123,27 @@ extension ProduceSender {
       }
       numbers[slot] = ProducerNumbers(id)
     }
-    for number in misplaced {
+    for number in scheduler.renumberable(slot) ?? [] {
       guard let request = requests[number], let stamp = numbers[slot]?.number(request.run.recordsCount) else {
         continue
       }
       request.bytes = request.bytes.renumbered(from: stamp)
     }
     scheduler.renumbered(slot, leader: leader(of: slot))
+  }
+
+  /// Gives up what follows a failure that has not been reported yet. Under new numbers, the leader would accept it.
+  private func endAtGap(_ slot: Slot) {
+    var gap: NewswireError?
+    for request in scheduler.requests(of: slot) {
+      if case .failure(let error)? = requests[request.number]?.result {
+        gap = gap ?? error
+        scheduler.end(slot)
+      } else if let gap, request.stage == .misplaced {
+        requests[request.number]?.result = .failure(outcome(slot, request.number, gap))
+        scheduler.gaveUp(slot, request.number)
+      }
+    }
   }
 
   /// Handles a new producer ID, or the refusal of one.
@@ -146,17 +161,25 @@ extension ProduceSender {
   /// Gives up records that have been waiting for a topic which does not exist or has been deleted.
   func giveUp(topic: String) {
     let error = NewswireError(.unknownTopic, "topic \(topic) no longer exists")
-    let latest = Instant(loop.now.rawValue - link.configuration.unknownTopicPatience.nanoseconds)
-    for slot in scheduler.leaderless where partition(of: slot).topic == topic {
-      giveUp(slot, error, openedBefore: latest)
-    }
+    shared.forgetPartitions(of: topic)
+    for slot in scheduler.leaderless where partition(of: slot).topic == topic { giveUpUnknown(slot, error) }
+  }
+
+  /// Spares the latest records, because the node that was asked may not know a new topic or partition yet.
+  private func giveUpUnknown(_ slot: Slot, _ error: NewswireError) {
+    giveUp(slot, error, openedBefore: Instant(loop.now.rawValue - link.configuration.unknownTopicPatience.nanoseconds))
   }
 
   /// Gives up records that have waited for a leader or a producer ID longer than the delivery timeout.
   func sweep() {
     let latest = Instant(loop.now.rawValue - options.deliveryTimeout.nanoseconds)
+    shared.sealOldBatches(now: loop.now)
     for slot in scheduler.leaderless {
       let name = partition(of: slot)
+      if let count = link.cache.topics[name.topic]?.partitions.count, name.partition >= count {
+        let words = "partition \(name) no longer exists: its topic has been created again, with \(count) partitions"
+        giveUpUnknown(slot, NewswireError(.partitionOutOfRange, words))
+      }
       let error = NewswireError(
         .leaderNotAvailable,
         "partition \(name) has had no leader for \(options.deliveryTimeout); restart its brokers, or see `newswire "

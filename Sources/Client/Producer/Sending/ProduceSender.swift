@@ -291,6 +291,7 @@ final class ProduceSender {
     guard !idleActions.isEmpty else { return }
     let actions = idleActions
     idleActions = []
+    if let failure { failRest(failure) { _ in true } }
     stop()
     for action in actions { action() }
   }

@@ -39,6 +39,8 @@ struct ProduceWindow {
   /// True if the leader may be expecting sequence numbers that will never arrive. Nothing new is sent until the
   /// partition is renumbered.
   private(set) var isBroken = false
+  /// True if no more records are to be taken, because they would follow a gap at which the producer is to stop.
+  var isEnding = false
   /// True while the partition rests after a failure.
   var isResting = false
   /// True if there are more records to take.
@@ -56,7 +58,7 @@ struct ProduceWindow {
   private var nextDue: Int? { requests.firstIndex { $0.stage == .due } }
 
   private func takesNew(countMax: Int) -> Bool {
-    hasMore && !isBroken && requests.count < countMax
+    hasMore && !isBroken && !isEnding && requests.count < countMax
       && requests.allSatisfy { $0.stage != .due && $0.stage != .misplaced }
   }
 
@@ -119,6 +121,7 @@ struct ProduceWindow {
         Request(
           number: $0.number, stage: .due, bytes: $0.bytes, attempts: 0, wasFirst: false, mayBeWritten: mayBeWritten)
       })
+    if isBroken { misplaceUnsent() }
   }
 
   /// Removes a request that turned out to be empty.
@@ -138,7 +141,17 @@ struct ProduceWindow {
   // MARK: Numbers
 
   /// Notes that sequence numbers are missing, so that the leader will accept none after them.
-  mutating func broke() { isBroken = true }
+  mutating func broke() {
+    isBroken = true
+    misplaceUnsent()
+  }
+
+  /// A divided request can have hundreds of parts, and the leader would take a second to refuse each.
+  private mutating func misplaceUnsent() {
+    for (index, request) in requests.enumerated() where request.stage == .due {
+      if request.attempts == 0, !request.mayBeWritten { requests[index].stage = .misplaced }
+    }
+  }
 
   /// The requests that need new sequence numbers; nil until all requests with old ones are settled.
   var renumberable: [Number]? {
