@@ -87,6 +87,8 @@ public struct ConsumedRecords: AsyncSequence, Sendable {
       guard cursor != nil else { return nil }
       if let latestOffset { progress?.advance(to: latestOffset + 1, leaderEpoch: leaderEpoch) }
       latestOffset = nil
+      // A loop that only logs its errors would run through the rest, which would then count as processed.
+      try Task.checkCancellation()
       if progress?.isRevoked ?? false {
         cursor = nil
         return nil

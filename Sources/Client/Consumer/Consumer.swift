@@ -25,7 +25,8 @@ public final class Consumer: Sendable {
   /// The records of a topic, or of some of its partitions.
   ///
   /// With `untilEnd`, the sequence ends after the records that existed when reading began. Otherwise it continues
-  /// indefinitely, and partitions added to the topic are read from their beginning.
+  /// indefinitely, and partitions added to the topic are read from their beginning. Either way, compaction and
+  /// retention can remove records before they are reached.
   public func records(
     _ topic: String, partitions: [Int32]? = nil, from position: StartPosition = .beginning, untilEnd: Bool = false
   ) -> ConsumedRecords {

@@ -25,15 +25,16 @@ public struct GroupConsumerOptions: Sendable {
 
 /// Callbacks for changes to a member's partitions. They run one after the other, in order; heartbeats continue meanwhile.
 ///
-/// Only the last `onRevoked`, when the member is closed, does not wait for earlier calls. It names all partitions that
-/// the member still has, also those that such a call is giving up.
+/// Only the last `onRevoked`, when the member is closed, does not wait for earlier calls. It leaves out the partitions
+/// that such a call is giving up, but is the last chance to commit them too: ``GroupConsumer/commit()`` includes them.
 public struct RebalanceListener: Sendable {
   /// The member starts reading these partitions.
   public var onAssigned: @Sendable ([TopicPartition]) async -> Void
   /// The member gives these partitions up. No more of their records are delivered; this is the last chance to commit
   /// them.
   public var onRevoked: @Sendable ([TopicPartition]) async -> Void
-  /// The group took these partitions away because it had not heard from the member. Others may already be reading them.
+  /// The group took these partitions away because it had not heard from the member, or its client was closed.
+  /// Others may already be reading them.
   public var onLost: @Sendable ([TopicPartition]) async -> Void
 
   /// Creates a listener from the given callbacks.

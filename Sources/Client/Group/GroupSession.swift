@@ -90,8 +90,10 @@ final class GroupSession {
     hasJoined = true
     closer = link.addCloser { [queue, weak self] in
       queue.finish(NewswireError.closed("the client"))
-      self?.commits.close()
-      self?.left()
+      guard let self else { return }
+      commits.close()
+      if !isLeaving { lose(assignment) }
+      left()
     }
     let me = LoopBound(self, on: loop)
     Task { [cluster, topics = member.topics] in
@@ -257,7 +259,7 @@ final class GroupSession {
   }
 
   private func acquire(_ partitions: [TopicPartition]) {
-    guard !partitions.isEmpty else { return }
+    guard !partitions.isEmpty, !isLeaving else { return }
     for partition in partitions { progress[partition] = PartitionProgress(topicID: topicIDs[partition.topic] ?? []) }
     tell { await $0.onAssigned(partitions) }
     begin(tokens(of: partitions))
@@ -331,6 +333,8 @@ final class GroupSession {
   }
 
   private func release(_ partitions: [TopicPartition]) {
+    // Leaving gives them up, after the listener has had its chance to commit.
+    guard !isLeaving else { return }
     letGo(partitions) { session, released in
       session.perform(session.member.released(released, now: session.loop.now))
     }

@@ -447,4 +447,60 @@ struct GroupConsumerTests {
     await client.close()
     await cluster.stop()
   }
+
+  /// Runs `body` with a topic "t" that has ten records in each partition.
+  private func withRecords(partitions: Int = 1, _ body: (FakeCluster, NewswireClient) async throws -> Void) async throws
+  {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: partitions)
+    let client = try cluster.client()
+    try await fill(client, 0..<10 * partitions, partitions: partitions)
+    try await body(cluster, client)
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a cancelled task gets no more records, which it could not process")
+  func cancelledInBatch() async throws {
+    try await withRecords { cluster, client in
+      let member = client.groupConsumer(group: "g", topics: ["t"])
+      let reading = Task {
+        for try await record in member.records where record.offset == 2 { withUnsafeCurrentTask { $0?.cancel() } }
+      }
+      await #expect(throws: CancellationError.self) { try await reading.value }
+      try await member.close()
+      #expect(cluster.state.withLock { $0.groups["g"]!.committed } == [TopicPartition("t", 0): 3])
+    }
+  }
+
+  @Test("a member whose client is closed gets no more records, which it could not commit")
+  func clientClosesInBatch() async throws {
+    try await withRecords { _, client in
+      var records = client.groupConsumer(group: "g", topics: ["t"]).records.makeAsyncIterator()
+      _ = try await records.next()
+      await client.close()
+      let error = await #expect(throws: NewswireError.self) { try await records.next() }
+      #expect(error?.reason == .closed)
+    }
+  }
+
+  @Test("a member that is being closed keeps its partitions until its listener has had its last chance to commit")
+  func rebalanceWhileClosing() async throws {
+    try await withRecords(partitions: 2) { cluster, client in
+      let own = Mutex<GroupConsumer?>(nil)
+      var options = GroupConsumerOptions()
+      options.autoCommitInterval = nil
+      options.listener.onRevoked = { _ in
+        _ = read(client.groupConsumer(group: "g", topics: ["t"]), as: 2, into: Ledger())
+        try? await Task.sleep(for: .seconds(1))
+        try? await own.withLock { $0 }?.commit()
+      }
+      let (member, ledger) = (client.groupConsumer(group: "g", topics: ["t"], options), Ledger())
+      own.withLock { $0 = member }
+      _ = read(member, as: 1, into: ledger)
+      try await wait { ledger.count == 20 }
+      try await member.close()
+      #expect(cluster.state.withLock { Array($0.groups["g"]!.committed.values) } == [10, 10])
+    }
+  }
 }
