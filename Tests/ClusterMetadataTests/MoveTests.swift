@@ -409,6 +409,20 @@ struct MoveTests {
     #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.target.count == 3 })
   }
 
+  @Test("a drain is stuck while its new place is lost, or too few of the others live", arguments: [4, 2] as [Int32])
+  func drainThatCannotEnd(lost: Int32) throws {
+    var cluster = try Cluster(brokers: 4, policy: quiet())
+    try cluster.create("orders", assignments: [lost == 4 ? [1, 2, 3] : [1, 2]])
+    func stuckCount() throws -> Int {
+      let request = MetadataRequest.drainBroker(BrokerID(1), isDraining: true, validateOnly: false)
+      guard case .brokerDrained(let load) = try cluster.ask(request) else { throw UnexpectedReply() }
+      return load.stuckCount
+    }
+    #expect(try stuckCount() == 0)
+    try cluster.pass(.seconds(5), alive: [1, 2, 3, 4].filter { $0 != lost })
+    #expect(try stuckCount() == 1)
+  }
+
   @Test("what a lost broker alone has is stuck until an unclean election, after which the move ends")
   func drainOfTheLost() throws {
     var cluster = try Cluster(brokers: 4, policy: quiet())

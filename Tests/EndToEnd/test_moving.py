@@ -307,12 +307,32 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
         began = time.monotonic()
         _, complaint = loser.communicate(b"without what was before\n", timeout=60)
         assert loser.returncode == 1 and b"has lost records that were acknowledged" in complaint, complaint
+        assert b"including all before" not in complaint, complaint
         assert time.monotonic() - began < 15
         produce_lines(cluster, name, ["afterwards"])
         left = [line.split()[0] for line in consume(cluster, name)]
         kept = [str(number) for number in range(shown[0]["log_end_offset"] - 1)]
         assert left == ["everywhere", *kept, "afterwards"]
         command(cluster, "partitions", "verify", name)
+
+
+def test_an_unclean_election_does_not_pass_over_a_live_broker_that_is_slow(tmp_path, name):
+    with Cluster(tmp_path, "--brokers", "4", "--no-restart", environment={"NEWSWIRE_BROKERS_LEASE": "60s"}) as cluster:
+        until("all brokers at work", lambda: len(active(cluster)) == 4)
+        create(cluster, name, [4])
+        wait_until_settled(cluster, name, [[4]])
+        os.kill(cluster.pid("broker-4"), signal.SIGKILL)
+        until("no leader", lambda: not partitions(cluster, name)[0].HasField("leader_id"))
+        command(cluster, "partitions", "reassign", f"{name}:0=2,3")
+        elect = ("partitions", "elect", "--unclean", name)
+        until("a candidate", lambda: b"broker 2 would lead" in cluster.run(*elect).stdout)
+        suspend(cluster.pid("broker-2"))
+        try:
+            refused = cluster.run(*elect, "--accept-loss")
+        finally:
+            os.kill(cluster.pid("broker-2"), signal.SIGCONT)
+        assert refused.returncode == 1 and b"broker 2 is alive" in refused.stderr, refused
+        assert "broker 2 leads" in command(cluster, *elect, "--accept-loss")
 
 
 def test_a_drained_broker_is_empty_and_can_take_partitions_again(brokers, name):

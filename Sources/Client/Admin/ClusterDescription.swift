@@ -216,7 +216,7 @@ public struct BrokerDrain: Hashable, Sendable {
   public let leadersLeft: Int32
   /// The number of replicas that the broker still holds. At 0, it can be stopped and removed.
   public let replicasLeft: Int32
-  /// The number of replicas that no other broker can currently take. They stay until one can.
+  /// The number of replicas that cannot be moved at the moment, for lack of a place, a leader or live replicas.
   public let replicasStuck: Int32
   /// True if the broker is being drained now.
   public let isDraining: Bool

@@ -322,6 +322,6 @@ public struct BrokerLoad: Hashable, Sendable {
   public let replicaCount: Int
   /// The number of partitions it leads.
   public let leaderCount: Int
-  /// The number of replicas that no other broker could take if it were drained now.
+  /// The number of replicas that could not be moved if it were drained now.
   public internal(set) var stuckCount: Int
 }

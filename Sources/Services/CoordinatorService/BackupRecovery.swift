@@ -42,7 +42,7 @@ struct BackupRecovery: Sendable {
   }
 
   private func elect(_ doubted: [TopicPartition], in image: MetadataImage) async {
-    let ends = await logEnds.ofReplicas(of: doubted, in: image)
+    let ends = await logEnds.ofReplicas(of: doubted, in: image).ends
     let targets = doubted.map { ElectLeaders.Target(topic: .id($0.topic), partition: $0.partition) }
     // What fails is still in doubt in the next round.
     _ = try? await metadata.electLeaders(ElectLeaders(partitions: targets, kind: .comparing(ends)))

@@ -9,33 +9,40 @@ internal import Transport
 struct LogEndQuery: Sendable {
   typealias Candidate = ElectLeaders.Candidate
 
+  /// What the brokers have said.
+  struct Findings {
+    var ends: [TopicPartition: [BrokerID: Candidate]] = [:]
+    /// For each partition that has one, an active broker that has not answered.
+    var silent: [TopicPartition: BrokerID] = [:]
+  }
+
   private static let timeout = Duration.seconds(3)
 
   let channels: NodeChannels
   let loop: EventLoop
 
-  /// The log ends of all replicas that could be reached. Brokers that do not answer in time are left out.
-  func ofReplicas(
-    of places: [TopicPartition], in image: MetadataImage
-  ) async -> [TopicPartition: [BrokerID: Candidate]] {
+  /// The log ends of all replicas that could be reached.
+  func ofReplicas(of places: [TopicPartition], in image: MetadataImage) async -> Findings {
     var asked: [BrokerID: [TopicPartition]] = [:]
     for place in places {
       guard let state = image.partition(place), state.leader == nil else { continue }
       for replica in state.replicas { asked[replica.broker, default: []].append(place) }
     }
-    var ends: [TopicPartition: [BrokerID: Candidate]] = [:]
-    await withTaskGroup(of: (BrokerID, [TopicPartition: Candidate]).self) { group in
+    var findings = Findings()
+    await withTaskGroup(of: (BrokerID, [TopicPartition: Candidate]?).self) { group in
       for (id, places) in asked {
         guard let broker = image.broker(id), broker.availability != .fenced,
           let address = broker.registration.listeners.first
         else { continue }
-        group.addTask { (id, (try? await self.ends(of: places, at: address)) ?? [:]) }
+        group.addTask { (id, try? await self.ends(of: places, at: address)) }
       }
       for await (broker, found) in group {
-        for (place, end) in found { ends[place, default: [:]][broker] = end }
+        for (place, end) in found ?? [:] { findings.ends[place, default: [:]][broker] = end }
+        guard found == nil, image.broker(broker)?.availability == .active else { continue }
+        for place in asked[broker] ?? [] { findings.silent[place] = broker }
       }
     }
-    return ends
+    return findings
   }
 
   private func ends(

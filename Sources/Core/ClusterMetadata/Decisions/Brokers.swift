@@ -183,12 +183,12 @@ extension Draft {
     return broker
   }
 
-  /// The broker's replicas and leaderships. Stuck are those without another place, or without a leader to copy from.
+  /// The broker's replicas and leaderships. Stuck are those without another place, or whose move cannot end.
   private func load(of id: BrokerID) -> BrokerLoad {
     let held = image.partitions { $0.concerns(id) }
     return BrokerLoad(
       replicaCount: held.count, leaderCount: held.count { $0.state.leader == id },
-      stuckCount: held.count { $0.state.targetOrReplicas.contains(id) || $0.state.leader == nil })
+      stuckCount: held.count { $0.state.targetOrReplicas.contains(id) || isMoveStuck($0.place, $0.state) })
   }
 
   static func address(_ listeners: [ListenerAddress]) -> [String: String] {

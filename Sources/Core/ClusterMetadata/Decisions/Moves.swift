@@ -43,8 +43,8 @@ extension Draft {
     return target
   }
 
-  /// Adds replicas for waiting moves, as long as fewer than `movesAtOnceMax` are running. A running move that got a new
-  /// target does not count again, and one that waits for a leader or an unavailable broker does not count at all.
+  /// Adds replicas for waiting moves, as long as fewer than `movesAtOnceMax` are running. A move that got a new target
+  /// while copying does not count again, and one that waits for a leader or an unavailable broker does not count at all.
   /// It begins even without a leader: if all replicas are lost, an unclean election needs the new one.
   mutating func beginMoves() {
     guard !counts.waitingMoves.isEmpty || !counts.redirectedMoves.isEmpty else { return }
@@ -70,6 +70,13 @@ extension Draft {
 
   private func isCopying(_ state: PartitionState) -> Bool {
     state.leader != nil && !state.adding.contains { isLost($0, state) } && !state.hasCopiedAll
+  }
+
+  /// True if a move cannot end as things are: it lacks a leader to copy from, a new place, or enough live replicas.
+  func isMoveStuck(_ place: TopicPartition, _ state: PartitionState) -> Bool {
+    let lost = state.target.filter { isLost($0, state) }
+    return state.leader == nil || lost.contains { !state.hasReplica(on: $0) || state.adding.contains($0) }
+      || state.target.count - lost.count < circumstances(place.topic, state).insyncReplicasMinOfTarget
   }
 
   /// The brokers that can take new replicas.
@@ -233,9 +240,7 @@ extension PartitionState {
     }
     return next
   }
-}
 
-extension PartitionState {
   /// True if no replica that is being added is out of sync.
   var hasCopiedAll: Bool { adding.allSatisfy(isr.contains) }
 }

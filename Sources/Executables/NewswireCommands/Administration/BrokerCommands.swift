@@ -17,7 +17,8 @@ enum BrokerCommands {
     "drain", summary: "move a broker's leaderships, then its replicas, to other brokers",
     details: """
       The broker keeps serving but gets no new partitions. Once it is empty, it can be stopped and removed. Replicas \
-      stay if no other broker can take them, or if their partition has no leader; the command reports how many.
+      stay if no other broker can take them, or if their partition has no leader; the command reports how many. \
+      --cancel cancels all moves away from the broker, also those of `partitions reassign`.
       """,
     arguments: [id], options: [cancel, wait, CommonOptions.dryRun],
     examples: [
@@ -46,9 +47,9 @@ enum BrokerCommands {
       guard left.replicasStuck > 0 else { return }
       let stuck = """
         \(left.replicasStuck) of its replicas cannot be moved: no other broker can take them, or their partition has \
-        no leader.
+        no leader or too few live replicas. A drain goes on as soon as that changes.
         Add a broker, or reduce the topics' replicas: newswire topics alter TOPIC --replication-factor N.
-        Partitions without a leader: newswire partitions list --unhealthy.
+        Partitions whose brokers are down: newswire partitions list --unhealthy.
         """
       if waits { throw CommandError(stuck) }
       StandardStreams.warn(stuck)

@@ -33,7 +33,7 @@ extension NewswireV1 {
     public static let preferred = Self(rawValue: 1)
     /// Any live replica, for partitions that would otherwise have no leader. **Acknowledged records can be lost**: the
     /// replica with the greatest last leader epoch and log end is elected, and records that only others had are lost. The
-    /// partitions must be named.
+    /// partitions must be named. Refused with BROKER_NOT_AVAILABLE while a live broker with a replica does not answer.
     public static let unclean = Self(rawValue: 2)
   }
 
@@ -668,7 +668,7 @@ extension NewswireV1 {
     /// The number of replicas that it still has. At 0, the broker can be stopped and removed.
     public var replicasLeft: Int32 = 0
     /// The number of replicas that cannot be moved at the moment: no other broker can take them, or their partition has no
-    /// leader. Also set with `validate_only`.
+    /// leader or too few live replicas. Also set with `validate_only`.
     public var replicasStuck: Int32 = 0
     /// Whether the broker is being drained now. `validate_only` follows a drain without undoing its cancellation.
     public var draining: Bool = false

@@ -34,11 +34,9 @@ extension AdminCalls {
     ) { item throws(Refusal) in
       try target(item.topic, item.topicID, item.partition, image)
     } ask: { targets in
-      let kind: ElectLeaders.Kind =
-        isUnclean ? .unclean(await logEnds.ofReplicas(of: places(of: targets, in: image), in: image)) : .preferred
-      return try await metadata.electLeaders(
-        ElectLeaders(partitions: targets, kind: kind, validateOnly: request.validateOnly)
-      ).map { .success($0) }
+      if isUnclean { return try await electUncleanly(targets, in: image, validateOnly: request.validateOnly) }
+      return try await metadata.electLeaders(ElectLeaders(partitions: targets, validateOnly: request.validateOnly))
+        .map { .success($0) }
     }
     await settle(request.validateOnly)
     return API.ElectLeadersResponse(
@@ -58,15 +56,31 @@ extension AdminCalls {
     ElectLeaders.Target(topic: try reference(name, id, image), partition: PartitionIndex(partition))
   }
 
-  private func places(of targets: [ElectLeaders.Target], in image: MetadataImage) -> [TopicPartition] {
-    targets.compactMap { target in
-      let topic =
-        switch target.topic {
-        case .name(let name): image.topic(named: name)
-        case .id(let id): image.topic(id)
-        }
-      return topic.map { TopicPartition(topic: $0.id, partition: target.partition) }
+  /// Refuses partitions of which a live broker has said nothing: it may be slow, and have the longest log.
+  private func electUncleanly(
+    _ targets: [ElectLeaders.Target], in image: MetadataImage, validateOnly: Bool
+  ) async throws -> [Result<ElectLeaders.Outcome, Refusal>] {
+    guard !targets.isEmpty else { return [] }
+    let found = await logEnds.ofReplicas(of: targets.compactMap { place(of: $0, in: image) }, in: image)
+    return try await each(targets, "partitions", countMax: Self.partitionsMax) { target throws(Refusal) in
+      guard let silent = place(of: target, in: image).flatMap({ found.silent[$0] }) else { return target }
+      throw Refusal(
+        .brokerNotAvailable,
+        "broker \(silent) is alive, but has not said how long its log is; try again, or stop it to do without it")
+    } ask: { targets in
+      try await metadata.electLeaders(
+        ElectLeaders(partitions: targets, kind: .unclean(found.ends), validateOnly: validateOnly)
+      ).map { .success($0) }
     }
+  }
+
+  private func place(of target: ElectLeaders.Target, in image: MetadataImage) -> TopicPartition? {
+    let topic =
+      switch target.topic {
+      case .name(let name): image.topic(named: name)
+      case .id(let id): image.topic(id)
+      }
+    return topic.map { TopicPartition(topic: $0.id, partition: target.partition) }
   }
 
   private func elected(_ outcome: ElectLeaders.Outcome, in image: MetadataImage) -> API.ElectedLeader {
