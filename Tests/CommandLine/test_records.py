@@ -314,3 +314,28 @@ def test_reading_to_the_end_fails_if_the_topic_is_replaced_meanwhile(cluster, ne
     cluster.create_topic(topic, partitions=3)
     complaint = reader.communicate(timeout=30)[1].decode()
     assert reader.returncode == 1 and "UNKNOWN_TOPIC" in complaint, complaint
+
+
+def test_a_group_does_not_take_a_new_topics_records_for_the_rest_of_the_old_one(cluster, newswire, begin, topic):
+    assert newswire("produce", topic, "--partition", 0, stdin=("x" * 999 + "\n") * 50_000)[0] == 0
+    reader = begin("consume", topic, "--until-end", "--group", topic)
+    assert reader.stdout.read(1) == b"x"
+    # Its watch for the end has to get stuck behind its output first.
+    time.sleep(1)
+    assert newswire("topics", "delete", topic)[0] == 0
+    cluster.create_topic(topic, partitions=3)
+    assert newswire("produce", topic, "--partition", 0, stdin="y\n" * 50_000)[0] == 0
+    time.sleep(2)
+    complaint = reader.communicate(timeout=30)[1].decode()
+    assert reader.returncode == 1 and "UNKNOWN_TOPIC" in complaint, complaint
+
+
+def test_reading_to_the_end_does_not_succeed_if_it_is_interrupted(newswire, begin, topic):
+    assert newswire("produce", topic, stdin=("x" * 999 + "\n") * 10_000)[0] == 0
+    reader = begin("consume", topic, "--until-end")
+    assert reader.stdout.read(1) == b"x"
+    reader.send_signal(signal.SIGTERM)
+    # The signal is handled on another thread.
+    time.sleep(1)
+    reader.communicate(timeout=30)
+    assert reader.returncode == 130

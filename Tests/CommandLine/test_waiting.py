@@ -71,10 +71,12 @@ def test_a_broker_that_hangs_is_named_and_waited_for_only_once(tmp_path):
         suspend(three.pid("broker-3"))
         try:
             described, verified = [three.run("partitions", command, "wide", seconds=60) for command in ("describe", "verify")]
+            disks = three.run("brokers", "--disks", seconds=60)
         finally:
             os.kill(three.pid("broker-3"), signal.SIGCONT)
     assert described.stdout.count(b"broker 3: does not answer") == 20
     assert verified.returncode == 1 and verified.stdout.count(b"not compared: unreachable") == 20
+    assert (disks.stdout.count(b" ok\n"), disks.stdout.count(b"does not answer")) == (2, 1)
 
 
 def test_a_waiting_consumer_does_not_connect_to_further_nodes(cluster, newswire, begin, topic):

@@ -66,10 +66,10 @@ public struct GroupDescription: Hashable, Sendable {
   /// The group coordinator that manages the group.
   public let coordinatorID: Int32
 
-  /// The total lag in records, over all partitions whose lag is known; nil if there are none.
+  /// The total lag in records, or nil if the group has no partitions or the lag of any is unknown, as without a leader.
   public var lag: Int64? {
     let known = progress.compactMap(\.lagRecords)
-    return known.isEmpty ? nil : known.reduce(0, +)
+    return known.isEmpty || known.count < progress.count ? nil : known.reduce(0, +)
   }
 
   init(_ message: NewswireV1.GroupDescription) {

@@ -68,6 +68,8 @@ extension Admin {
   }
 
   /// Deletes records. Returns the offset of the first remaining readable record in each partition.
+  ///
+  /// If it throws, records may have been deleted in some partitions or in none.
   @discardableResult
   public func deleteRecords(_ bounds: [TopicPartition: DeletionBound]) async throws -> [TopicPartition: Int64] {
     // A retry of "everything" would delete what has been written since.

@@ -33,16 +33,26 @@ enum ClusterCommands {
     subcommands: [BrokerCommands.drain, BrokerCommands.remove],
     action: inCluster { client, arguments in
       let nodes = try await client.admin.brokers()
-      guard arguments.contains(disks) else {
-        return try arguments.show(table: table(nodes), json: .array(nodes.map { .object(members($0)) }))
+      if arguments.contains(disks) { return try await showDisks(of: nodes, client, arguments) }
+      try arguments.show(table: table(nodes), json: .array(nodes.map { .object(members($0)) }))
+    })
+
+  /// Shows what the brokers that answer hold, and only then fails if a live one has not.
+  private static func showDisks(
+    of nodes: [NodeDescription], _ client: NewswireClient, _ arguments: Arguments
+  ) async throws {
+    var folders = Table([
+      ("BROKER", .right), ("FOLDER", .left), ("DISK", .right), ("FREE", .right), ("LOGS", .right), ("SIZE", .right),
+      ("STATE", .left),
+    ])
+    var (values, failures): ([JSON], [String]) = ([], [])
+    for node in nodes {
+      guard node.state != .fenced else {
+        folders.add("\(node.id)", absent, absent, absent, absent, absent, "fenced")
+        continue
       }
-      var folders = Table([
-        ("BROKER", .right), ("FOLDER", .left), ("DISK", .right), ("FREE", .right), ("LOGS", .right), ("SIZE", .right),
-        ("STATE", .left),
-      ])
-      var values: [JSON] = []
-      for node in nodes where node.state != .fenced {
-        let held = try await client.admin.describeLogs(broker: node.id)
+      do {
+        let held = try await client.admin.describeLogs(broker: node.id, timeout: .seconds(5))
         for folder in held.folders {
           let logs = held.logs.filter { $0.folder?.path == folder.path }
           folders.add(
@@ -50,9 +60,14 @@ enum ClusterCommands {
             bytesText(logs.reduce(0) { $0 + $1.sizeBytes }), folder.error.map { "\($0)" } ?? "ok")
         }
         values.append(json(node, held))
+      } catch let error as NewswireError {
+        folders.add("\(node.id)", absent, absent, absent, absent, absent, "does not answer")
+        failures.append("broker \(node.id): \(error)")
       }
-      try arguments.show(table: folders, json: .array(values))
-    })
+    }
+    try arguments.show(table: folders, json: .array(values))
+    if !failures.isEmpty { throw CommandError(failures.joined(separator: "\n")) }
+  }
 
   private static func table(_ nodes: [NodeDescription]) -> Table {
     var table = Table([

@@ -73,7 +73,10 @@ enum DeleteRecordsCommand {
     while case let part = left.prefix(partitionsAtOnce), !part.isEmpty {
       if !done.isEmpty { StandardStreams.warn("\(done.count) of \(firsts.count) partitions are done") }
       let bounds = Dictionary(uniqueKeysWithValues: part.map { ($0.key, DeletionBound.offset($0.value)) })
-      done.merge(try await client.admin.deleteRecords(bounds)) { $1 }
+      do { done.merge(try await client.admin.deleteRecords(bounds)) { $1 } } catch {
+        StandardStreams.warn("Some records may have been deleted: see `newswire partitions describe`.")
+        throw error
+      }
       left = left.dropFirst(part.count)
     }
     return done

@@ -46,7 +46,7 @@ enum GroupCommands {
       state              \(group.state.rawValue)
       epoch              \(group.epoch)
       assignor           \(shown(group.assignor))
-      lag                \(shown(group.lag))
+      lag                \(lagText(group))
       group coordinator  \(group.coordinatorID) (shard \(group.shard))
 
       """
@@ -75,6 +75,12 @@ enum GroupCommands {
       text += "\n" + progress.text
     }
     return text
+  }
+
+  private static func lagText(_ group: GroupDescription) -> String {
+    let (known, count) = (group.progress.compactMap(\.lagRecords), group.progress.count)
+    guard known.count < count else { return shown(group.lag) }
+    return "at least \(known.reduce(0, +)); unknown in \(count - known.count) of \(count) partitions"
   }
 
   private static func json(_ group: GroupDescription) -> JSON {
@@ -155,9 +161,15 @@ enum GroupCommands {
       case (nil, let count?): position = .shift(Int64(count))
       default: throw UsageError("give either --to earliest|latest|OFFSET|TIME or --shift N")
       }
-      let items = try await client.admin.resetOffsets(
-        group: arguments.value(group), topics: topics, to: position,
-        validateOnly: arguments.contains(CommonOptions.dryRun))
+      let (name, isDry) = (arguments.value(group), arguments.contains(CommonOptions.dryRun))
+      if case .shift = position, !isDry {
+        // Repeating a shift that has failed in part would move the other partitions twice.
+        let trial = try await client.admin.resetOffsets(group: name, topics: topics, to: position, validateOnly: true)
+        do { try throwFailures(trial) } catch let error as CommandError {
+          throw CommandError("\(error)\nNothing was changed.")
+        }
+      }
+      let items = try await client.admin.resetOffsets(group: name, topics: topics, to: position, validateOnly: isDry)
       let changes = items.compactMap { try? $0.get() }
       var table = Table([("TOPIC", .left), ("PARTITION", .right), ("OLD OFFSET", .right), ("NEW OFFSET", .right)])
       for change in changes {

@@ -16,6 +16,7 @@ final class Interruption: Sendable {
 
   private struct State {
     var isInterrupted = false
+    var isSignalled = false
     var bodies: [@Sendable () -> Void] = []
   }
 
@@ -41,6 +42,7 @@ final class Interruption: Sendable {
           if let first, now - first >= Self.patience { _exit(Self.status) }
           first = first ?? now
           if number == SIGTERM { _ = self.loop.schedule(after: Self.endMax) { Self.giveUp() } }
+          self.state.withLock { $0.isSignalled = true }
           self.interrupt()
         }
       }
@@ -62,6 +64,9 @@ final class Interruption: Sendable {
   }
 
   var isInterrupted: Bool { state.withLock { $0.isInterrupted } }
+
+  /// True after a signal, but not after `interrupt` alone.
+  var isSignalled: Bool { state.withLock { $0.isSignalled } }
 
   /// Calls `body` after a signal, or immediately if there has been one.
   func onInterruption(_ body: @escaping @Sendable () -> Void) {

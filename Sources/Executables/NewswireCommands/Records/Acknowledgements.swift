@@ -9,6 +9,7 @@ final class Acknowledgements: Sendable {
     var failed: Int64 = 0
     var error: NewswireError?
     var firstFailed: Int64?
+    var hasLoss = false
   }
 
   private let state = Mutex(State())
@@ -27,6 +28,10 @@ final class Acknowledgements: Sendable {
     }
   }
 
+  /// Notes that the cluster has lost records that were counted as written.
+  func noteLoss() { state.withLock { $0.hasLoss = true } }
+
+  var hasLoss: Bool { state.withLock { $0.hasLoss } }
   /// The number of records written.
   var records: Int64 { state.withLock { $0.records } }
   /// The total size of their requests in bytes.

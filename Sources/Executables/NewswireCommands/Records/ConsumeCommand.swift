@@ -24,7 +24,7 @@ enum ConsumeCommand {
     "consume", summary: "read records to standard output",
     details: """
       Reads all partitions of a topic, each in order, and waits for new records until Ctrl-C or until the program
-      reading its output exits; both end it with status 0.
+      reading its output exits; both end it with status 0. With --until-end, Ctrl-C and SIGTERM end it with status 130.
 
       With --group, the members of the group share the partitions. Every few seconds and at the end, the offsets of the
       records that have been written to standard output are committed; if a member is killed, another one repeats those
@@ -59,9 +59,10 @@ enum ConsumeCommand {
         throw UsageError("--partition and --group exclude each other: a group's members share all partitions")
       }
     }
-    return try await inCluster { client, arguments in
+    let status = try await inCluster { client, arguments in
       try await run(client, arguments, interruption)
     }(arguments)
+    return interruption.isSignalled && arguments.contains(untilEnd) ? Interruption.status : status
   }
 
   private static func run(_ client: NewswireClient, _ arguments: Arguments, _ interruption: Interruption) async throws {

@@ -25,16 +25,21 @@ struct GroupEndWatch: Sendable {
   }
 
   /// Those of the partitions in which the group still has records to read. All of them if that cannot be asked now.
+  /// Throws if the topic has been replaced: then the positions may be those in the new one.
   private func leftOpen(_ open: [TopicPartition: Int64]) async throws -> [TopicPartition: Int64] {
     do {
       guard try await client.admin.describeTopics([topic]).first?.id == topicID else {
         throw NewswireError(.unknownTopic, "topic \(topic) was deleted before it had been read to its end")
       }
+      guard !open.isEmpty else { return open }
       // Records may be deleted before they are read.
       let starts = try await client.admin.listOffsets(topic: topic, .earliest)
       let committed = try await committedOffsets()
+      let latest = try await client.admin.listOffsets(topic: topic, .latest)
       return open.filter { partition, end in
-        guard let next = committed[partition] ?? (startsAtEnd ? nil : 0) else { return true }
+        // A commit beyond the end is of a log that has since lost records. Members start as if there were none.
+        let valid = committed[partition].flatMap { $0 <= latest[partition]?.offset ?? 0 ? $0 : nil }
+        guard let next = valid ?? (startsAtEnd ? nil : 0) else { return true }
         return max(next, starts[partition]?.offset ?? 0) < end
       }
     } catch let error as NewswireError where error.reason != .unknownTopic {
@@ -59,7 +64,7 @@ struct GroupEndWatch: Sendable {
       // While this member is on its way to an end, there is no need to ask about the others.
       let isReading = open.keys.contains { own[$0] != before[$0] }
       before = own
-      if !open.isEmpty, !isReading { open = try await leftOpen(open) }
+      if !isReading { open = try await leftOpen(open) }
       if open.isEmpty { return }
       try await Task.sleep(for: Self.interval)
     }

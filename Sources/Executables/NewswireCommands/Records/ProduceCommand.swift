@@ -59,6 +59,7 @@ enum ProduceCommand {
     options.recordBytesMax = recordBytesMax
     let acknowledgements = Acknowledgements()
     options.afterFailure = .stop
+    options.onLoss = { _ in acknowledgements.noteLoss() }
     options.onAcknowledgement = { answer in
       acknowledgements.add(answer)
       // Stops without waiting for the next line.
@@ -125,6 +126,7 @@ enum ProduceCommand {
   /// Describes which lines were written.
   private static func extent(_ acknowledgements: Acknowledgements, lines: Int) -> String {
     let written = "\(grouped(acknowledgements.records)) of \(grouped(Int64(lines))) lines were written"
+    if acknowledgements.hasLoss { return "\(written), but some of them have been lost since" }
     guard let before = acknowledgements.firstFailed else { return written }
     let line = grouped(before + 1)
     return "\(written), including all before line \(line); from line \(line) on, some may be missing"
