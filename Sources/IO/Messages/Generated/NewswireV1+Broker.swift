@@ -358,6 +358,7 @@ extension NewswireV1 {
     /// The records, in structured form.
     public var records: [NewswireV1.Record] = []
     /// The record batches, in batch form. The first can start before the requested offset: skip its earlier records.
+    /// From `beginning`, those are the ones before `log_start_offset`; from a time, also those before the first that is not older.
     public var batches: Bytes.Payload = .none
 
     /// The message with every field at its default.
@@ -759,7 +760,7 @@ extension NewswireV1 {
     public enum OneOfBefore: Hashable, Sendable {
       /// Everything before this offset.
       case beforeOffset(Int64)
-      /// Everything that is currently readable. Must be true.
+      /// Everything that is currently readable, which can include records that are written while the call lasts. Must be true.
       case everything(Bool)
     }
   }

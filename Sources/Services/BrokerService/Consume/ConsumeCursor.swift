@@ -153,6 +153,8 @@ final class ConsumeCursor {
       case .success(let source):
         self.source = source
         end = source.end
+        // Its first turn may come late, and the next leader's end would be a later one.
+        if case .end = start { (start, leaderEpoch) = (.offset(source.start), nil) }
         if wishes.mayFollow { watch(choice) { [weak self] in self?.becameStale() } }
         owner?.isReady(self)
       case .failure(let refusal): failed(refusal)

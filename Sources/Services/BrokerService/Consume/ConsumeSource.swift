@@ -15,6 +15,8 @@ protocol ConsumeSource: AnyObject {
 final class LocalSource: ConsumeSource, @unchecked Sendable {
   private let reader: LoopBound<PartitionReader>
   private let loop: EventLoop
+  /// Where reading begins.
+  let start: Offset
   /// Where to stop reading; nil to continue forever.
   let end: Offset?
   // The step that is on its way.
@@ -22,8 +24,9 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
   private var completion: ((ReadStep) -> Void)?
   private var step: ReadStep?
 
-  private init(_ reader: LoopBound<PartitionReader>, end: Offset?, loop: EventLoop) {
+  private init(_ reader: LoopBound<PartitionReader>, start: Offset, end: Offset?, loop: EventLoop) {
     self.reader = reader
+    self.start = start
     self.end = end
     self.loop = loop
   }
@@ -38,8 +41,8 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
     let waking: @Sendable () -> Void = { callbacks.value.0() }
     lanes.owner(of: place).execute { lane in
       let done: (Result<PartitionReader, Refusal>) -> Void = { result in
-        let result = result.map { (LoopBound($0, on: lane.loop), $0.end) }
-        callbacks.execute { $0.1(result.map { LocalSource($0, end: $1, loop: loop) }) }
+        let result = result.map { (LoopBound($0, on: lane.loop), $0.position, $0.end) }
+        callbacks.execute { $0.1(result.map { LocalSource($0, start: $1, end: $2, loop: loop) }) }
       }
       do throws(Refusal) {
         PartitionReader.open(

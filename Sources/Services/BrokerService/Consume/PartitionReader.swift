@@ -63,7 +63,7 @@ final class PartitionReader {
   /// Called on the partition's loop after a step has returned `waiting`.
   private let wake: () -> Void
   private let topicID: [UInt8]
-  private var position: Offset
+  private(set) var position: Offset
   /// Where to stop reading; nil to continue forever.
   let end: Offset?
   /// True if compaction has made one batch of offsets on both sides of `end`.
@@ -110,8 +110,10 @@ final class PartitionReader {
       let bounds = try partition.state.offsets(
         leaderEpoch: wishes.leaderKnownAs, mayFollow: wishes.mayFollow, isComplete: start.needsEnd || wishes.untilEnd)
       func make(_ position: Offset) -> PartitionReader {
-        let end = wishes.untilEnd ? previousEnd ?? bounds.limit : nil
-        return PartitionReader(partition, from: position, until: end, wishes, wake: wake)
+        var end = previousEnd ?? bounds.limit
+        // A follower will catch up, but what a leader lacks has been lost in an unclean election.
+        if partition.state.leaderEpoch != nil { end = min(end, bounds.limit) }
+        return PartitionReader(partition, from: position, until: wishes.untilEnd ? end : nil, wishes, wake: wake)
       }
       switch start {
       case .beginning: completion(.success(make(bounds.logStartOffset)))
@@ -143,6 +145,7 @@ final class PartitionReader {
         return completion(.failed(refusal))
       }
     }
+    if position < partition.log.logStartOffset { dropPrepared() }
     if let part = prepared.popLast() {
       position = part.nextOffset
       preparedBytes -= part.heldBytes
