@@ -216,4 +216,10 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
       }
     }
   }
+
+  @Test("a client's certificate cannot get the file name of another's key")
+  func nameOfKey() throws {
+    let name = try NodeName(cluster: "dev", role: .client, id: "api-key")
+    #expect(throws: CertificateError.self) { try CertificateRequest(name: name) }
+  }
 }

@@ -121,6 +121,15 @@ def test_what_it_says_to_type_works_also_after_a_second_start(dev):
     assert second.interrupt() == 0
 
 
+def test_authorities_are_kept_if_a_key_has_been_put_away(dev):
+    first = dev().until_ready()
+    assert first.interrupt() == 0
+    (first.data / "tls/node-ca-key.pem").unlink()
+    before = {file: file.read_bytes() for file in (first.data / "tls").iterdir()}
+    dev().until_ready()
+    assert all(file.read_bytes() == contents for file, contents in before.items())
+
+
 def test_a_port_in_use_is_a_plain_error(dev):
     base = free_port_base()
     with socket.create_server(("127.0.0.1", base + 1)):

@@ -73,12 +73,11 @@ public struct CertificateRequest: Sendable {
   }
 }
 
-/// True if a client's files with this name would be those of a node or an authority.
+/// True if a client's files with this name would be those of a node or an authority, or somebody's key.
 private func isReserved(_ name: String) -> Bool {
-  let stem = name.hasSuffix("-key") ? name.dropLast("-key".count) : name[...]
-  return ["node-ca", "client-ca"].contains(stem)
+  name.hasSuffix("-key") || ["node-ca", "client-ca"].contains(name)
     || NodeRole.allCases.contains {
-      $0.isNode && stem.hasPrefix("\($0)-") && Int32(stem.dropFirst("\($0)-".count)) != nil
+      $0.isNode && name.hasPrefix("\($0)-") && Int32(name.dropFirst("\($0)-".count)) != nil
     }
 }
 

@@ -73,9 +73,7 @@ struct ClusterFolder: Sendable {
 
   private func prepareCertificates(_ plan: ClusterPlan) throws {
     let authorities = CertificateFolder(tls)
-    let parts = AuthorityKind.allCases.map { authorities.files(of: $0) }.flatMap { [$0.certificate, $0.key] }
-    let isNew = parts.contains { access($0, F_OK) != 0 }
-    // If any file of the authorities is missing, the others are useless.
+    let isNew = needsAuthorities(AuthorityKind.allCases.map { authorities.files(of: $0) })
     if isNew { try authorities.makeAuthorities(cluster: ClusterPlan.cluster, overwriting: true) }
     var requests = try plan.nodes.map { node in
       try CertificateRequest(
@@ -87,6 +85,14 @@ struct ClusterFolder: Sendable {
     for request in requests where isNew || !isFresh(authorities.files(of: request)) {
       _ = try authorities.issue(request, overwriting: true)
     }
+  }
+
+  /// True if there are none, or if a first start was interrupted. Those whose key has been put away are still trusted.
+  private func needsAuthorities(_ all: [CertificateFolder.Files]) -> Bool {
+    func exists(_ file: String) -> Bool { access(file, F_OK) == 0 }
+    let present = all.filter { exists($0.certificate) }
+    return present.isEmpty
+      || present.count < all.count && present.allSatisfy { exists($0.key) } && !exists(clientCertificate.certificate)
   }
 
   private func isFresh(_ files: CertificateFolder.Files) -> Bool {
