@@ -61,11 +61,11 @@ def test_callers_that_wait_are_corrected_for_what_they_left_out(newswire):
     check_latency(result["latency_ms"], 2000)
 
 
-@pytest.mark.parametrize("load", [(), ("--rate", 5000), ("--one-at-a-time",)])
+@pytest.mark.parametrize("load", ["produce", "produce --rate 5000", "produce --one-at-a-time", "end-to-end --rate 5000"])
 def test_records_with_keys_go_to_all_partitions_where_others_fill_one_batch(newswire, load):
     topic = f"keyed-{len(load)}"
     words = ("--topic", topic, "--partitions", 3, "--records", 60, "--warm-up", 0, "--record-bytes", 8)
-    found = report(newswire, "produce", "--keyed", *words, *load)
+    found = report(newswire, *load.split(), "--keyed", *words)
     assert found["settings"]["keyed"] and found["results"][0]["records"] == 60
     lines = newswire("consume", topic, "--from", "beginning", "--until-end", "--format", "json")[1].splitlines()
     assert len(lines) == 60 and {json.loads(line)["partition"] for line in lines} == {0, 1, 2}

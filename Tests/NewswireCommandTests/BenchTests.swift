@@ -47,7 +47,9 @@ struct BenchTests {
     #expect(ProcessCosts.seconds(of: getpid()) != nil)
     #expect(ProcessCosts.seconds(of: Int32.max) == nil)
     let costs = ProcessCosts(servers: [getpid(), .max].map { .init(name: "\($0)", process: $0, isBroker: true) })
-    #expect(costs.since(costs.read()).brokers != nil)
+    #expect(costs.since(costs.read()).brokers == nil, "a broker has ended during the warm-up")
+    let own = ProcessCosts(servers: [costs.servers[0]])
+    #expect(own.since(own.read()).brokers != nil)
     #expect(costs.since(.init(client: 0, servers: [0, 7])).brokers == nil, "a broker has ended meanwhile")
   }
 

@@ -57,21 +57,22 @@ struct EndToEnd: Sendable {
     let thread = try EventLoop(name: "pace")
     thread.start()
     defer { thread.stop() }
-    let stamped = { @Sendable (number: Int64) in
+    let record = { @Sendable [topic, isKeyed = options.isKeyed] (number: Int64) in
       var value = Array(values[number])
       withUnsafeBytes(of: pace.due(number).rawValue) { value.replaceSubrange(0..<8, with: $0) }
-      return value
+      let key = isKeyed ? withUnsafeBytes(of: number.bigEndian) { Array($0) } : nil
+      return ProducerRecord(topic: topic.name, key: key, value: value)
     }
     let sending = PacedThread(
       thread: thread, pace: pace, end: pace.due(total) + Self.patience, perStep: max(1, Int64(rate / 5)))
-    let sent = try await sending.run(total) { [topic] number in
+    let sent = try await sending.run(total) { number in
       if number == options.warmUp {
         recorder.begin()
         start.withLock { $0 = (monotonicNow(), options.costs.read()) }
       }
-      return try stamped(number).withUnsafeBytes { try producer.tryEnqueue(topic: topic.name, value: $0) }
-    } otherwise: { [topic] number in
-      try await producer.enqueue(ProducerRecord(topic: topic.name, key: [UInt8]?.none, value: stamped(number)))
+      return try producer.tryEnqueue(record(number))
+    } otherwise: { number in
+      try await producer.enqueue(record(number))
     }
     try await producer.close()
     guard sent == total else {

@@ -11,6 +11,9 @@ struct ProcessCosts: Sendable {
     let isBroker: Bool
   }
 
+  /// Linux's limit. Far larger numbers would overflow into the ID of another clock.
+  private static let processIDMax: Int32 = 1 << 22
+
   /// The known servers; empty if the cluster runs elsewhere.
   let servers: [Server]
 
@@ -47,8 +50,11 @@ struct ProcessCosts: Sendable {
   /// The processor time used since `start`.
   func since(_ start: Reading) -> Cost {
     let end = read()
-    let used = servers.indices.compactMap { index in
-      start.servers[index].map { before in (server: servers[index], seconds: end.servers[index].map { $0 - before }) }
+    let used = servers.indices.map { index in
+      (
+        server: servers[index],
+        seconds: start.servers[index].flatMap { before in end.servers[index].map { $0 - before } }
+      )
     }
     let brokers = used.filter(\.server.isBroker).map(\.seconds)
     return Cost(
@@ -57,7 +63,7 @@ struct ProcessCosts: Sendable {
       servers: used.compactMap { server, seconds in seconds.map { ServerCost(name: server.name, seconds: $0) } })
   }
 
-  /// The servers whose process IDs are in the cluster's folder.
+  /// The running servers whose process IDs are in the cluster's folder.
   static func servers(in folder: String) -> [Server] {
     ["broker", "coordinator", "group-coordinator"].flatMap { role in
       (1...ClusterPlan.nodesMax).compactMap { number in
@@ -65,16 +71,17 @@ struct ProcessCosts: Sendable {
         return SystemText.read("\(folder)/run/\(name).pid").flatMap { Int32($0.prefix { $0 != "\n" }) }
           .map { Server(name: name, process: $0, isBroker: role == "broker") }
       }
-    }
+    }.filter { seconds(of: $0.process) != nil }
   }
 
   /// The processor time that a process has used, in seconds; nil if it does not exist.
   static func seconds(of process: Int32) -> Double? {
-    // The program's name may contain spaces and parentheses, so the numbers start after the last one.
-    guard let text = SystemText.read("/proc/\(process)/stat"), let end = text.lastIndex(of: ")") else { return nil }
-    let fields = text[end...].split(separator: " ")
-    guard fields.count > 13, let user = Double(fields[12]), let system = Double(fields[13]) else { return nil }
-    return (user + system) / Double(sysconf(Int32(_SC_CLK_TCK)))
+    // Not from /proc, whose steps of 10 ms are too coarse for short measurements.
+    var (clock, time) = (clockid_t(), timespec())
+    guard (1...processIDMax).contains(process), clock_getcpuclockid(process, &clock) == 0,
+      clock_gettime(clock, &time) == 0
+    else { return nil }
+    return time.seconds
   }
 }
 
@@ -82,5 +89,9 @@ struct ProcessCosts: Sendable {
 func processorTime(_ clock: clockid_t) -> Double {
   var time = timespec()
   clock_gettime(clock, &time)
-  return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
+  return time.seconds
+}
+
+extension timespec {
+  fileprivate var seconds: Double { Double(tv_sec) + Double(tv_nsec) / 1e9 }
 }
