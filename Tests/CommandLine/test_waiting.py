@@ -71,7 +71,7 @@ def test_a_broker_that_hangs_is_named_and_waited_for_only_once(tmp_path):
         suspend(three.pid("broker-3"))
         try:
             described, verified = [three.run("partitions", command, "wide", seconds=60) for command in ("describe", "verify")]
-            disks = three.run("brokers", "--disks", seconds=60)
+            disks = three.run("brokers", "--disks", "--timeout", "8s", seconds=60)
         finally:
             os.kill(three.pid("broker-3"), signal.SIGCONT)
     assert described.stdout.count(b"broker 3: does not answer") == 20

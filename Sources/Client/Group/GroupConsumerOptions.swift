@@ -26,7 +26,8 @@ public struct GroupConsumerOptions: Sendable {
 /// Callbacks for changes to a member's partitions. They run one after the other, in order; heartbeats continue meanwhile.
 ///
 /// Only the last `onRevoked`, when the member is closed, does not wait for earlier calls. It leaves out the partitions
-/// that such a call is giving up, but is the last chance to commit them too: ``GroupConsumer/commit()`` includes them.
+/// that such a call is giving up, and is not made if no others are left. Without auto-commit, call
+/// ``GroupConsumer/commit()`` before closing, which includes them.
 public struct RebalanceListener: Sendable {
   /// The member starts reading these partitions.
   public var onAssigned: @Sendable ([TopicPartition]) async -> Void

@@ -52,7 +52,7 @@ enum ClusterCommands {
         continue
       }
       do {
-        let held = try await client.admin.describeLogs(broker: node.id, timeout: .seconds(5))
+        let held = try await client.admin.describeLogs(broker: node.id)
         for folder in held.folders {
           let logs = held.logs.filter { $0.folder?.path == folder.path }
           folders.add(

@@ -357,8 +357,7 @@ extension NewswireV1 {
     public var error: NewswireV1.ErrorDetail? = nil
     /// The records, in structured form.
     public var records: [NewswireV1.Record] = []
-    /// The record batches, in batch form. The first can start before the requested offset: skip its earlier records.
-    /// From `beginning`, those are the ones before `log_start_offset`; from a time, also those before the first that is not older.
+    /// The batches, in batch form. Skip the first one's records before `log_start_offset` or the requested offset or time.
     public var batches: Bytes.Payload = .none
 
     /// The message with every field at its default.
