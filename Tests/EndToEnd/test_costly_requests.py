@@ -15,7 +15,7 @@ import pytest
 
 from Harness import kafka
 from Harness.bombs import MIB, bomb, zstd
-from Harness.cluster import Cluster, peak_bytes
+from Harness.cluster import Cluster, peak_bytes, until
 from Harness.http2 import HEADERS_OF_CALL, PREFACE, SETTINGS, Peer, frame
 from Harness.records import produce_batches
 from Harness.stubs import broker, coordinator, groups, metadata, types
@@ -67,6 +67,8 @@ def test_consuming_a_topic_thousands_of_times_is_refused_before_it_is_planned(cl
 
 
 def test_the_logs_of_a_topic_that_is_named_thousands_of_times_are_described_once(cluster):
+    first = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic="wide", partitions=range(10))])
+    until("the first ten logs", lambda: len(cluster.broker().DescribeLogs(first, timeout=30).logs) == 10, 60)
     request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic="wide")] * 50_000, page_size=10)
     with others_are_served(cluster):
         assert [log.partition for log in cluster.broker().DescribeLogs(request, timeout=30).logs] == list(range(10))
