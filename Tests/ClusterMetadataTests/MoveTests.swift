@@ -320,22 +320,23 @@ struct MoveTests {
     #expect(cluster.image.broker(BrokerID(1)) == nil)
   }
 
+  private func drain(_ cluster: inout Cluster, _ id: Int32, validateOnly: Bool = false) throws -> BrokerLoad {
+    let request = MetadataRequest.drainBroker(BrokerID(id), isDraining: true, validateOnly: validateOnly)
+    guard case .brokerDrained(let load) = try cluster.ask(request) else { throw UnexpectedReply() }
+    return load
+  }
+
   @Test("what no other broker can take waits until one comes; an ended drain ends its moves")
   func drainWaits() throws {
     var cluster = try Cluster(brokers: 3, policy: quiet())
     try cluster.create("orders", assignments: [[1, 2, 3]])
-    func drain(validateOnly: Bool) throws -> BrokerLoad {
-      let request = MetadataRequest.drainBroker(BrokerID(1), isDraining: true, validateOnly: validateOnly)
-      guard case .brokerDrained(let load) = try cluster.ask(request) else { throw UnexpectedReply() }
-      return load
-    }
     let before = cluster.log.count
-    #expect(try drain(validateOnly: true).stuckCount == 1)
+    #expect(try drain(&cluster, 1, validateOnly: true).stuckCount == 1)
     #expect(cluster.log.count == before, "a trial changes nothing")
-    #expect(try drain(validateOnly: false).stuckCount == 1)
+    #expect(try drain(&cluster, 1, validateOnly: false).stuckCount == 1)
     #expect(try state(cluster).target.isEmpty)
     try cluster.start(broker: 4)
-    #expect(try drain(validateOnly: false).stuckCount == 0)
+    #expect(try drain(&cluster, 1, validateOnly: false).stuckCount == 0)
     #expect(try state(cluster).adding == ids(4))
     try cluster.ask(.drainBroker(BrokerID(1), isDraining: false, validateOnly: false))
     #expect(try state(cluster).replicas.map(\.broker) == ids(1, 2, 3))
@@ -413,14 +414,9 @@ struct MoveTests {
   func drainThatCannotEnd(lost: Int32) throws {
     var cluster = try Cluster(brokers: 4, policy: quiet())
     try cluster.create("orders", assignments: [lost == 4 ? [1, 2, 3] : [1, 2]])
-    func stuckCount() throws -> Int {
-      let request = MetadataRequest.drainBroker(BrokerID(1), isDraining: true, validateOnly: false)
-      guard case .brokerDrained(let load) = try cluster.ask(request) else { throw UnexpectedReply() }
-      return load.stuckCount
-    }
-    #expect(try stuckCount() == 0)
+    #expect(try drain(&cluster, 1).stuckCount == 0)
     try cluster.pass(.seconds(5), alive: [1, 2, 3, 4].filter { $0 != lost })
-    #expect(try stuckCount() == 1)
+    #expect(try drain(&cluster, 1).stuckCount == 1)
   }
 
   @Test("what a lost broker alone has is stuck until an unclean election, after which the move ends")
@@ -430,12 +426,7 @@ struct MoveTests {
     try join(&cluster, isr: ids(3, 1))
     try cluster.pass(.seconds(5), alive: [2, 4])
     #expect(try state(cluster).leader == nil)
-    func drain() throws -> BrokerLoad {
-      let request = MetadataRequest.drainBroker(BrokerID(3), isDraining: true, validateOnly: false)
-      guard case .brokerDrained(let load) = try cluster.ask(request) else { throw UnexpectedReply() }
-      return load
-    }
-    #expect(try drain().stuckCount == 1)
+    #expect(try drain(&cluster, 3).stuckCount == 1)
     #expect(try state(cluster).target == ids(4, 2, 1))
     let ends = [BrokerID(2): LogReach(lastEpoch: .zero, endOffset: Offset(7))]
     let place = try cluster.place("orders", 0)
@@ -443,7 +434,7 @@ struct MoveTests {
       .electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: ends.mapValues { .init(end: $0) }]))))
     try join(&cluster, isr: ids(2, 4))
     #expect(try state(cluster).target.isEmpty && state(cluster).replicas.map(\.broker) == ids(4, 2, 1))
-    #expect(try drain().replicaCount == 0)
+    #expect(try drain(&cluster, 3).replicaCount == 0)
   }
 
   @Test("a partition whose only replica is lost begins anew where a drain moves it")

@@ -68,7 +68,7 @@ public final class GroupConsumer: Sendable {
 
   /// Commits all processed records of the assigned partitions. Never moves a committed offset backwards.
   ///
-  /// Throws `partitionNotAssigned` if the member loses partitions meanwhile. Of those lost before the call, only
+  /// Throws `partitionNotAssigned` if the member loses its partitions meanwhile. Of those lost before the call, only
   /// ``RebalanceListener/onLost`` tells.
   public func commit() async throws {
     try await wait { session, done in session.commitProcessed(nil, done) }

@@ -142,6 +142,7 @@ struct ProduceWindow {
 
   /// Notes that sequence numbers are missing, so that the leader will accept none after them.
   mutating func broke() {
+    guard !isBroken else { return }
     isBroken = true
     misplaceUnsent()
   }

@@ -75,7 +75,7 @@ extension Draft {
   /// True if a move cannot end as things are: it lacks a leader to copy from, a new place, or enough live replicas.
   func isMoveStuck(_ place: TopicPartition, _ state: PartitionState) -> Bool {
     let lost = state.target.filter { isLost($0, state) }
-    return state.leader == nil || lost.contains { !state.hasReplica(on: $0) || state.adding.contains($0) }
+    return state.leader == nil || lost.contains(where: state.isNewPlace)
       || state.target.count - lost.count < circumstances(place.topic, state).insyncReplicasMinOfTarget
   }
 
@@ -122,7 +122,7 @@ extension Draft {
     let ailing = image.brokers.filter { $0.folderFaults != FolderFaults() && !lost.contains($0.id) }.map(\.id)
     for id in lost + ailing {
       let waiting = image.partitions { state in
-        state.target.contains(id) && !state.isr.contains(id) && (state.adding.contains(id) || !state.hasReplica(on: id))
+        state.target.contains(id) && !state.isr.contains(id) && state.isNewPlace(id)
           && (lost.contains(id) || isLost(id, state))
           && drained.contains { state.hasReplica(on: $0) && !state.target.contains($0) }
       }
@@ -135,7 +135,7 @@ extension Draft {
   /// Cancels the moves that remove replicas from the broker.
   mutating func endDrain(of id: BrokerID) {
     for (place, state) in image.partitions(where: { !$0.target.isEmpty && !$0.target.contains(id) })
-    where state.hasReplica(on: id) && !state.adding.contains(id) {
+    where !state.isNewPlace(id) {
       // A move that cannot be cancelled continues.
       let circumstances = circumstances(place.topic, state)
       if let ended = try? state.moving(to: [], in: circumstances, name(place)) { settle(place, ended) }
@@ -205,6 +205,9 @@ extension Draft {
 extension PartitionState {
   /// The brokers that will hold the partition once any move is complete.
   var targetOrReplicas: [BrokerID] { target.isEmpty ? replicas.map(\.broker) : target }
+
+  /// True if the broker has no replica, or only one that a move is adding.
+  fileprivate func isNewPlace(_ id: BrokerID) -> Bool { !hasReplica(on: id) || adding.contains(id) }
 
   /// True while a move is waiting to add replicas.
   var awaitsMove: Bool { target.contains { !hasReplica(on: $0) } }

@@ -154,7 +154,7 @@ final class ConsumeCursor {
         self.source = source
         end = source.end
         // Its first turn may come late, and the next leader's end would be a later one.
-        if case .end = start { (start, leaderEpoch) = (.offset(source.start), nil) }
+        if start.isEnd { (start, leaderEpoch) = (.offset(source.start), nil) }
         if wishes.mayFollow { watch(choice) { [weak self] in self?.becameStale() } }
         owner?.isReady(self)
       case .failure(let refusal): failed(refusal)
