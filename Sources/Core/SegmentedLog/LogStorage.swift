@@ -81,12 +81,30 @@ struct SegmentScanner<Storage: LogStorage> {
   ) throws(LogFailure) -> R {
     let count = min(count, end - position)
     if position < windowStart || position + count > windowStart + window.count {
-      window = try storage.bytes(file, at: position, count: min(max(count, windowBytes), end - position))
-      windowStart = position
+      try slide(to: position, count: min(max(count, windowBytes), end - position))
     }
     let start = position - windowStart
     let have = min(count, window.count - start)
     return window.withUnsafeBytes { body($0.part(start..<start + max(0, have))) }
+  }
+
+  /// Moves the window, and reads only what it does not hold yet. After an error, it is empty.
+  private mutating func slide(to position: Int, count: Int) throws(LogFailure) {
+    var bytes = exchange(&window, with: [])
+    let passed = position < windowStart ? bytes.count : min(position - windowStart, bytes.count)
+    let kept = bytes.count - passed
+    if bytes.isEmpty { bytes = [UInt8](repeating: 0, count: count) }
+    if bytes.count < count {
+      bytes.reserveCapacity(count)
+      bytes += [UInt8](repeating: 0, count: count - bytes.count)
+    }
+    let read = try bytes.withUnsafeMutableBytes { [storage, file] memory in
+      memory.copyMemory(from: UnsafeRawBufferPointer(rebasing: memory[passed..<passed + kept]))
+      let rest = UnsafeMutableRawBufferPointer(rebasing: memory[kept..<count])
+      return Result { () throws(LogFailure) in try storage.read(file, at: position + kept, into: rest) }
+    }.get()
+    bytes.removeLast(bytes.count - kept - read)
+    (window, windowStart) = (bytes, position)
   }
 
   /// Reads the header of the batch at `position`. Its base offset must be `expected`, unless that is nil.

@@ -51,7 +51,9 @@ public struct SegmentCheck: Hashable, Sendable {
 
   /// Performs the check. Throws `damaged` at the first corrupt batch.
   public func perform(on storage: some LogStorage) throws(LogFailure) -> Outcome {
-    var scanner = SegmentScanner(storage: storage, segment: segment.id, end: segment.end.position)
+    // A small window, because this goes on in a broker that is otherwise at rest.
+    var scanner = SegmentScanner(
+      storage: storage, segment: segment.id, end: segment.end.position, windowBytes: 128 << 10)
     var place = start.position
     var sum = start.records
     while true {
