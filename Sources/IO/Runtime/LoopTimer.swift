@@ -80,7 +80,8 @@ private let fired: uv_timer_cb = { handle in
 
 /// Idle timer handles, kept for reuse.
 struct TimerPool {
-  private static let keep = 1024
+  /// Few, because they stay for good, and keep whole pages from being given back.
+  private static let keep = 64
   /// True while a timer's body runs.
   var isFiring = false
   private var idle: [UnsafeMutablePointer<uv_timer_t>] = []

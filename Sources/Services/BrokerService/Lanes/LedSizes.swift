@@ -6,12 +6,9 @@ internal import Synchronization
 /// coordinator, which balances bytes across brokers.
 final class LedSizes: Sendable {
   private struct State {
-    /// Partitions that are large enough to report, or were when last reported.
-    var sizes: [TopicPartition: Int] = [:]
-    /// Partitions whose size was updated since the last heartbeat looked at them.
-    var changed: Set<TopicPartition> = []
-    /// The sizes last reported to the coordinator.
-    var told: [TopicPartition: Int] = [:]
+    /// Partitions that are large enough to report, or once were: their size, and what the coordinator was last told.
+    var sizes = PartitionMap<(now: Int, told: Int)>()
+    var mayHaveNews = false
     var callsLeft = 0
     var coordinators: [CoordinatorRegistration] = []
   }
@@ -29,13 +26,10 @@ final class LedSizes: Sendable {
   func note(_ sizes: [TopicPartition: Int?]) {
     guard !sizes.isEmpty else { return }
     state.withLock { state in
+      state.mayHaveNews = true
       for (place, size) in sizes {
-        if let size, size >= Self.differenceMin || state.told[place] != nil {
-          state.sizes[place] = size
-          state.changed.insert(place)
-        } else {
-          state.sizes[place] = nil
-        }
+        let told = state.sizes[place]?.told ?? 0
+        state.sizes[place] = size.flatMap { max($0, told) >= Self.differenceMin ? ($0, told) : nil }
       }
     }
   }
@@ -51,24 +45,18 @@ final class LedSizes: Sendable {
       state.callsLeft -= 1
       if state.callsLeft < 0 {
         state.callsLeft = Self.callsMax
-        state.told = [:]
-        state.changed = Set(state.sizes.keys)
+        state.mayHaveNews = true
+        for (place, size) in state.sizes { state.sizes[place] = (size.now, 0) }
       }
-      guard !state.changed.isEmpty else { return [:] }
+      guard state.mayHaveNews else { return [:] }
+      let changed = state.sizes.filter { _, size in abs(size.now - size.told) >= max(Self.differenceMin, size.told / 16)
+      }
+      state.mayHaveNews = changed.count > Self.toldMax
       var news: [TopicPartition: Int] = [:]
-      var left: Set<TopicPartition> = []
-      for place in state.changed {
-        guard news.count < Self.toldMax else {
-          left.insert(place)
-          continue
-        }
-        guard let size = state.sizes[place] else { continue }
-        let told = state.told[place] ?? 0
-        guard abs(size - told) >= max(Self.differenceMin, told / 16) else { continue }
-        news[place] = size
-        state.told[place] = size
+      for (place, size) in changed.prefix(Self.toldMax) {
+        news[place] = size.now
+        state.sizes[place] = (size.now, size.now)
       }
-      state.changed = left
       return news
     }
   }
