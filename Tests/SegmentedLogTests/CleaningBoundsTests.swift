@@ -195,4 +195,21 @@ struct CleaningBoundsTests {
     try host.reopen()
     #expect(try host.readRecords().suffix(3).map(\.offset.rawValue) == [4, 5, 6])
   }
+
+  @Test("what is written counts step by step, so that a rate holds within a segment too")
+  func writtenInSteps() throws {
+    let host = try CompactionTests.host(CompactionTests.configuration(segmentBytes: 3 << 20))
+    let value = String(repeating: "v", count: 100_000)
+    for index in 0..<35 { try host.append(keyed([("k\(max(index, 1))", value)])) }
+    try host.perform()
+    var cleaner = try #require(host.cleaner())
+    while true {
+      let before = cleaner.progress.writtenBytes
+      let step = try cleaner.step()
+      #expect(cleaner.progress.writtenBytes - before < 1_200_000)
+      if case .working = step { continue }
+      guard case .swap(let segment) = step else { throw Unexpected(what: "nothing was rewritten") }
+      return #expect(cleaner.progress.writtenBytes == host.disk.size(of: .records(segment.id)))
+    }
+  }
 }

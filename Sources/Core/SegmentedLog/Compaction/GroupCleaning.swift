@@ -57,6 +57,9 @@ struct GroupCleaning<Storage: CompactionStorage> {
     output = try SegmentOutput(id, indexIntervalBytes: plan.indexIntervalBytes, on: storage)
   }
 
+  /// The size of the new segment so far.
+  var writtenBytes: Int { output?.sizeInBytes ?? 0 }
+
   mutating func takeReadBytes() -> Int {
     defer { readBytes = 0 }
     return readBytes

@@ -166,6 +166,7 @@ public struct LogCleaner<Storage: CompactionStorage> {
       group = try GroupCleaning(groups[index], as: id, plan, on: storage, counts: cleaning.counts)
     }
     self.cleaning = nil
+    let writtenBefore = group.writtenBytes
     let outcome = try group.step(&cleaning, bytesMax: Self.stepBytes)
     self.cleaning = cleaning
     pass.recordsCount = cleaning.counts.records
@@ -173,13 +174,14 @@ public struct LogCleaner<Storage: CompactionStorage> {
     pass.readBytes += group.takeReadBytes()
     switch outcome {
     case .working:
+      pass.writtenBytes += group.writtenBytes - writtenBefore
       phase = .cleaning(group, group: index)
       return .working
     case .unchanged:
       phase = .cleaning(nil, group: index + 1)
       return .working
     case .made(let segment):
-      pass.writtenBytes += segment.sizeInBytes
+      pass.writtenBytes += segment.sizeInBytes - writtenBefore
       pass.replacedBytes += segment.replaced.reduce(0) { $0 + $1.extent.end.position }
       phase = .cleaning(nil, group: index + 1)
       return .swap(segment)

@@ -137,7 +137,7 @@ public final class Compactor: Sendable {
         told = monotonicNow()
         log.execute { [run] log in log.compactionGoesOn(run) }
       }
-      rest(pace.rest(after: cleaner.progress.readBytes + cleaner.progress.writtenBytes))
+      rest(pace.rest(after: cleaner.progress.readBytes + cleaner.progress.writtenBytes), unless: work.breakOff)
     }
     return false
   }
@@ -154,10 +154,10 @@ public final class Compactor: Sendable {
     return answers.takeAll()?.first
   }
 
-  private func rest(_ duration: Duration) {
+  private func rest(_ duration: Duration, unless breakOff: Latch? = nil) {
     let piece = Duration.milliseconds(10)
     var left = duration
-    while left > .zero, !isStopping.load(ordering: .relaxed) {
+    while left > .zero, !isStopping.load(ordering: .relaxed), breakOff?.isSet != true {
       usleep(UInt32(min(left, piece).nanoseconds / 1000))
       left -= piece
     }
