@@ -342,6 +342,16 @@ struct SegmentedLogTests {
     expected.truncate(to: host.log.logEndOffset)
     try expected.check(host, using: &random)
   }
+
+  @Test("a new index interval applies to the active segment")
+  func changedInterval() throws {
+    let host = try SimulatedHost(LogConfiguration())
+    host.ask { log, _ in log.rules = LogRules(LogConfiguration(indexIntervalBytes: 100)) }
+    for _ in 0..<5 { try host.append(batch(1, bytes: 200)) }
+    host.ask { log, effects in log.close(into: &effects) }
+    try host.perform()
+    #expect(host.disk.size(of: .offsetIndex(SegmentID(.zero))) == 4 * 8)
+  }
 }
 
 extension Timestamp {

@@ -16,7 +16,7 @@ enum IndexLayout {
 /// them.
 struct IndexBuilder: Hashable, Sendable {
   let base: Offset
-  let intervalBytes: Int
+  var intervalBytes: Int
   /// Entries that have not been drained yet.
   private(set) var offsetPending: [UInt8] = []
   private(set) var timePending: [UInt8] = []

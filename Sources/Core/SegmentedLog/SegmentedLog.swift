@@ -49,7 +49,7 @@ public struct SegmentedLog: Sendable {
   /// Incremented when a segment is removed or replaced. Lookups that ran meanwhile must be repeated.
   public internal(set) var layout: UInt32 = 0
   /// The log's configuration. May be changed at any time; existing segments keep their size.
-  public var rules: LogRules
+  public var rules: LogRules { didSet { index.intervalBytes = configuration.indexIntervalBytes } }
   /// What the log can currently do.
   public internal(set) var state = State.open
   /// The first readable offset. Durable once a checkpoint includes it.
