@@ -33,7 +33,7 @@ private final class ScriptedCoordinator: MembershipCalls {
     let answer: Result<MembershipReply, Refusal> = state.withLock { state in
       state.wishes.append(wantsShutdown)
       guard !state.heartbeats.isEmpty else {
-        return .success(MembershipReply(isActive: !wantsShutdown, mayShutDown: wantsShutdown))
+        return .success(MembershipReply(isActive: !wantsShutdown, mayShutDown: wantsShutdown, lease: .seconds(3600)))
       }
       return state.heartbeats.removeFirst()
     }
@@ -96,10 +96,10 @@ struct MembershipTests {
     let coordinator = ScriptedCoordinator(
       registrations: [grant(1)],
       heartbeats: [
-        .success(MembershipReply(isActive: false, mayShutDown: false)),
-        .success(MembershipReply(isActive: true, mayShutDown: false)),
-        .success(MembershipReply(isActive: true, mayShutDown: false)),
-        .success(MembershipReply(isActive: false, mayShutDown: false)),
+        .success(MembershipReply(isActive: false, mayShutDown: false, lease: .seconds(3600))),
+        .success(MembershipReply(isActive: true, mayShutDown: false, lease: .seconds(3600))),
+        .success(MembershipReply(isActive: true, mayShutDown: false, lease: .seconds(3600))),
+        .success(MembershipReply(isActive: false, mayShutDown: false, lease: .seconds(3600))),
       ])
     let membership = membership(coordinator) { continuation.yield($0) }
     let run = Task { try await membership.run() }
@@ -174,5 +174,18 @@ struct MembershipTests {
     run.cancel()
     try await run.value
     await membership.leave()
+  }
+
+  @Test("heartbeats keep up with a lease that has been shortened", .timeLimit(.minutes(1)))
+  func shortenedLease() async throws {
+    let reply = MembershipReply(isActive: true, mayShutDown: false, lease: .milliseconds(30))
+    let coordinator = ScriptedCoordinator(
+      registrations: [grant(1, heartbeatInterval: .seconds(600))], heartbeats: [.success(reply), .success(reply)])
+    let membership = membership(coordinator)
+    let run = Task { try await membership.run() }
+    while coordinator.state.withLock({ $0.wishes.count < 3 }) { try await Task.sleep(for: .milliseconds(5)) }
+    await membership.leave()
+    try await run.value
+    #expect(coordinator.state.withLock { $0.registered } == 1)
   }
 }

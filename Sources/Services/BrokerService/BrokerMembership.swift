@@ -81,7 +81,8 @@ struct BrokerMembership: MembershipCalls {
       lease.renew(
         sentAt: sent, for: .milliseconds(response.leaseMs), metadataEnd: MetadataOffset(response.metadataEndOffset))
     }
-    return MembershipReply(isActive: !response.fenced, mayShutDown: response.mayShutDown)
+    return MembershipReply(
+      isActive: !response.fenced, mayShutDown: response.mayShutDown, lease: .milliseconds(response.leaseMs))
   }
 
   /// Warns if the broker's clock differs from the coordinator's. The broker's clock decides when records are old enough

@@ -55,7 +55,8 @@ final class GroupMembershipCalls: MembershipCalls {
         NewswireInternalV1.GroupLifecycle.groupCoordinatorHeartbeat, request,
         options: CallOptions(timeout: grant.heartbeatTimeout))
     }
-    return MembershipReply(isActive: !wantsShutdown, mayShutDown: response.mayShutDown)
+    return MembershipReply(
+      isActive: !wantsShutdown, mayShutDown: response.mayShutDown, lease: .milliseconds(response.leaseMs))
   }
 
   /// Makes a call and, if it is answered, renews the lease, counting from when the call was sent.

@@ -31,6 +31,13 @@ public struct MembershipGrant: Hashable, Sendable {
     self.heartbeatInterval = heartbeatInterval
     heartbeatTimeout = min(.seconds(3), lease / 2)
   }
+
+  /// The same registration at a coordinator that may since have been given a shorter lease.
+  fileprivate func renewed(for lease: Duration) -> MembershipGrant {
+    guard lease > .zero else { return self }
+    return MembershipGrant(
+      epoch: epoch, cluster: cluster, heartbeatInterval: min(heartbeatInterval, lease / 3), lease: lease)
+  }
 }
 
 /// The coordinator's answer to a heartbeat.
@@ -39,11 +46,14 @@ public struct MembershipReply: Hashable, Sendable {
   public let isActive: Bool
   /// True if the node may stop now.
   public let mayShutDown: Bool
+  /// How long the coordinator waits for the next heartbeat.
+  public let lease: Duration
 
   /// An answer to a heartbeat.
-  public init(isActive: Bool, mayShutDown: Bool) {
+  public init(isActive: Bool, mayShutDown: Bool, lease: Duration) {
     self.isActive = isActive
     self.mayShutDown = mayShutDown
+    self.lease = lease
   }
 }
 
@@ -139,12 +149,14 @@ public final class Membership: Sendable {
   }
 
   /// Sends heartbeats until the registration is lost or the node has left.
-  private func keepAlive(_ grant: MembershipGrant) async throws {
+  private func keepAlive(_ registered: MembershipGrant) async throws {
+    var grant = registered
     var wasActive = false
     while !Task.isCancelled, !state.withLock({ $0.isOver }) {
       let wantsShutdown = state.withLock { $0.wantsShutdown }
       do {
         let reply = try await calls.heartbeat(grant, metadataEnd: view.image.endOffset, wantsShutdown: wantsShutdown)
+        grant = registered.renewed(for: reply.lease)
         view.note(isOutOfTouch: false)
         if reply.isActive != wasActive {
           wasActive = reply.isActive
