@@ -4,6 +4,7 @@ import os
 import queue
 import random
 import signal
+import time
 
 import grpc
 import pytest
@@ -45,6 +46,26 @@ def test_the_same_request_again_has_the_first_answer(cluster, topic, producer):
         assert (again.base_offset, again.duplicate, again.record_count) == (place.base_offset, True, place.record_count)
         assert again.timestamp_ms == place.timestamp_ms
     assert read(cluster, topic) == [b"a", b"b", b"c"]
+
+
+def test_a_later_retry_is_cut_into_the_same_batches(cluster):
+    cluster.create_topic("mixed-times", **{"max.message.bytes": "2000"})
+    producer = Numbered(cluster, "mixed-times")
+    producer.send(producer.next(b"first"))
+    request = producer.next(*[b"value"] * 200)
+    # The others get the time of their arrival. Its distance from this one takes three bytes at first, and then two.
+    request.records[0].timestamp_ms = int(time.time() * 1000) + 9000
+    producer.send(request)
+    time.sleep(1)
+    again = producer.send(request)
+    assert (again.base_offset, again.duplicate) == (1, True)
+
+
+def test_a_request_without_room_to_wait_is_not_told_of_a_gap(cluster, producer):
+    producer.send(producer.next(b"first"))
+    overtaken, *others = (producer.next(b"value", unordered=True) for _ in range(100))
+    answers = cluster.broker().ProduceStream(iter([*others, overtaken]), timeout=30)
+    assert {answer.error.reason for answer in answers} == {"", "RESOURCE_EXHAUSTED"}
 
 
 def test_an_unordered_request_that_waits_holds_up_no_other(cluster, topic, producer):

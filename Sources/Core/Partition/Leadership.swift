@@ -9,6 +9,8 @@ public struct Leadership: Sendable {
     let acks: Acks
     let baseOffset: Offset?
     let nextOffset: Offset
+    /// The epoch in which its last record was written.
+    let leaderEpoch: LeaderEpoch
     let maxTimestamp: Timestamp
     /// True if all its records were already in the log.
     let isRepeated: Bool
@@ -332,7 +334,7 @@ public struct Leadership: Sendable {
     let others = followers.count { $0.held >= request.nextOffset }
     let othersSynced = configuration.flush == .os ? 0 : others
     return ProduceAcknowledgement(
-      baseOffset: request.baseOffset, nextOffset: request.nextOffset, leaderEpoch: epoch,
+      baseOffset: request.baseOffset, nextOffset: request.nextOffset, leaderEpoch: request.leaderEpoch,
       maxTimestamp: request.maxTimestamp, replicas: others + 1,
       replicasSynced: othersSynced + (log.syncedEndOffset >= request.nextOffset ? 1 : 0),
       logStartOffset: log.logStartOffset, isRepeated: request.isRepeated)

@@ -35,9 +35,10 @@ extension Partition {
       return
     }
     if !places.isRepeated { leadership.logGrows(beyond: end, at: moment.instant) }
+    let epoch = (places.isRepeated ? moment.history.epochs.epoch(at: places.nextOffset - 1) : nil) ?? leadership.epoch
     if request.acks == .none {
       let acknowledgement = ProduceAcknowledgement(
-        baseOffset: places.baseOffset, nextOffset: places.nextOffset, leaderEpoch: leadership.epoch,
+        baseOffset: places.baseOffset, nextOffset: places.nextOffset, leaderEpoch: epoch,
         maxTimestamp: places.maxTimestamp, replicas: 0, replicasSynced: 0, logStartOffset: log.logStartOffset,
         isRepeated: places.isRepeated)
       role = .leader(leadership)
@@ -47,7 +48,7 @@ extension Partition {
     leadership.wait(
       Leadership.Waiting(
         request: request.request, acks: request.acks, baseOffset: places.baseOffset, nextOffset: places.nextOffset,
-        maxTimestamp: places.maxTimestamp, isRepeated: places.isRepeated,
+        leaderEpoch: epoch, maxTimestamp: places.maxTimestamp, isRepeated: places.isRepeated,
         isNumbered: request.batches.allSatisfy { $0.producer != nil },
         refusal: places.isForgotten
           ? Refusal(

@@ -16,6 +16,11 @@ struct EarlyWrites {
 
     /// Answers the caller.
     func answer(_ outcome: Result<ProduceAcknowledgement, Refusal>) { append.caller?.appended(append.part, outcome) }
+
+    /// Tells the caller to try again, as there is no room to wait. Whether there is a gap is not known yet.
+    func turnAway() {
+      answer(.failure(Refusal(.resourceExhausted, "\(refusal.message), and too many writes wait for earlier ones")))
+    }
   }
 
   /// How long a write waits. Checked a few times a second.

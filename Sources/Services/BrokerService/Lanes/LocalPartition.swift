@@ -153,7 +153,7 @@ final class LocalPartition {
       return caller.appended(append.part, .failure(refusal))
     }
     let write = EarlyWrites.Write(append: append, producer: producer, refusal: refusal)
-    if loop.now >= append.until || !early.add(write) { refuse(write) }
+    if loop.now >= append.until { refuse(write) } else if !early.add(write) { write.turnAway() }
   }
 
   /// Tells a producer that earlier writes are missing, but only once it is certain that no other broker leads by now:

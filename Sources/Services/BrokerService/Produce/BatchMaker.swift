@@ -15,6 +15,10 @@ struct BatchMaker {
   /// An upper bound for the size of the records still to come.
   private var bytesLeft: Int
   private var writer = RecordBatchWriter()
+  /// True if the batch's first record has a timestamp of its own.
+  private var beginsWithOwnTime = false
+  /// How much larger the batch might be if its request had arrived at another time. A retry must be cut in the same places.
+  private var slackBytes = 0
   private var room: (storage: ByteStorage, offset: Int, count: Int)?
   private(set) var batches = Handful<ByteSlice>.none
   private(set) var headers = Handful<RecordBatchHeader>.none
@@ -49,12 +53,16 @@ struct BatchMaker {
         field: "records")
     }
     let size = record.sizeMax
-    if !writer.isEmpty, writer.sizeInBytes + size > fullBytes { try finish() }
+    if !writer.isEmpty, writer.sizeInBytes + slackBytes + size > fullBytes { try finish() }
+    let hasOwnTime = record.timestampMs != 0
+    if writer.isEmpty { (beginsWithOwnTime, slackBytes) = (hasOwnTime, 0) }
+    let endMax = writer.sizeInBytes + size
     let target = target(size)
     bytesLeft -= size
     guard writer.append(record, at: now, to: target) else {
       throw Refusal(.internal, "record \(index) of the request does not fit into a batch")
     }
+    if hasOwnTime != beginsWithOwnTime { slackBytes += endMax - writer.sizeInBytes }
     guard writer.sizeInBytes <= configuration.messageBytesMax else {
       throw ProducePlan.tooLarge(
         "record \(index) of the request takes \(writer.sizeInBytes) bytes as a batch", configuration)

@@ -112,9 +112,14 @@ struct ProduceForwarding: Sendable {
     // would turn the refusal into doubt.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
     guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
-    // Too few replicas at the new leader: the records may still be in the old leader's log, and come back with it.
-    return CallRouting.isPassing(error) || refusal?.reason == .outcomeUnknown
-      || refusal?.reason == .notEnoughReplicas && doubt.isSet
+    return switch refusal?.reason {
+    case .outcomeUnknown: true
+    // The records may still be in the old leader's log, and come back with it.
+    case .notEnoughReplicas: doubt.isSet
+    // The leader is about to give way to a replica that may have them.
+    case .diskFailed, .dataCorrupt: doubt.isSet && calls.view.image.partition(place)?.isr.count ?? 0 > 1
+    default: CallRouting.isPassing(error)
+    }
   }
 
   /// Refusals of a whole request, before anything is appended, that a single batch can cause.

@@ -328,6 +328,10 @@ final class ProduceOperation {
       answered(index)
     case .failure(let refusal) where mayTryElsewhere(index, refusal):
       tryElsewhere(index, topic, after: refusal)
+    case .failure(let refusal) where refusal.reason == .notLeader:
+      // A replica does not know its leader's address.
+      let leader = try? calls.responsible(for: topic.place(writes[index].partition))
+      if case .elsewhere(_, _, let fuller) = leader { refused(index, fuller) } else { refused(index, refusal) }
     case .failure(let refusal): refused(index, refusal)
     }
   }
