@@ -3,6 +3,7 @@
 import os
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
 import grpc
@@ -142,6 +143,9 @@ class Machines:
     def port_of(self, machine):
         return self.port + MACHINES.index(machine)
 
+    def metrics_port_of(self, machine):
+        return self.port_of(machine) + 100
+
     def address(self, machine):
         return f"{self.network.address(machine)}:{self.port_of(machine)}"
 
@@ -182,7 +186,7 @@ tls:
   node-authority: {self.tls}/node-ca.pem
   client-authority: {self.tls}/client-ca.pem
 metrics:
-  address: '127.0.0.1:{self.port + 100 + MACHINES.index(machine)}'
+  address: '127.0.0.1:{self.metrics_port_of(machine)}'
 """
         text += places.get(role, "")
         if role != "coordinator":
@@ -209,6 +213,13 @@ metrics:
 
     def groups(self):
         return stubs.groups_grpc.GroupCoordinatorStub(self.channel("group-coordinator-1"))
+
+    def metric(self, machine, name):
+        fetch = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read().decode())"
+        address = f"http://127.0.0.1:{self.metrics_port_of(machine)}/metrics"
+        command = [*self.network.prefix_of(machine), sys.executable, "-c", fetch, address]
+        lines = subprocess.check_output(command, text=True, timeout=30).splitlines()
+        return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
 
     def is_serving(self):
         self.check_alive()

@@ -159,12 +159,26 @@ def test_a_folder_whose_disk_fails_is_used_no_more(cluster, calls):
     assert "Input/output error" in words, words
     done = cluster.run("partitions", "verify", TOPIC)
     assert done.returncode == 1 and "out of service" in done.stdout, done.stdout
+    assert [cluster.metric(machine, "newswire_broker_folders_unusable") for machine in BROKERS] == [0, 1, 0]
+    assert cluster.metric("coordinator-1", "newswire_coordinator_partitions_under_replicated") >= PARTITIONS
     # The operator has repaired the disk and restarts the broker.
     cluster.restart("broker-2")
     cluster.wait_until_equal()
     writer.write_everywhere(count=5)
     writer.verify()
     assert "ok" in cluster.words("partitions", "list", TOPIC)
+
+
+def test_a_numbered_write_outlives_the_disk_of_its_leader(cluster):
+    cluster.prepare()
+    stub = cluster.broker("broker-2")
+    given = stub.AllocateProducer(broker.AllocateProducerRequest(), timeout=20)
+    request = broker.ProduceRequest(
+        topic=TOPIC, partition=cluster.leaders().index(2), acks=broker.ACKS_ALL, records=[types.Record(value=b"once")],
+        producer=broker.ProducerState(producer_id=given.producer_id, producer_epoch=given.producer_epoch))
+    cluster.ailing.fail("write sync")
+    first, again = (stub.Produce(request, timeout=20).partitions[0] for _ in range(2))
+    assert again.duplicate and again.base_offset == first.base_offset
 
 
 def test_a_broker_that_cannot_read_its_disk_leaves_the_reading_to_others(cluster):

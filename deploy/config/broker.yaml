@@ -50,7 +50,7 @@ compaction:
   # How many bytes per second compaction reads and writes in total. A lower rate leaves more disk and CPU time to
   # producers and consumers.
   # bytes-per-second: 64MiB
-  # The maximum memory for the table of keys while a log is cleaned: 25 bytes for each key written since the last
+  # The maximum memory for the table of keys while a log is cleaned: 27 bytes for each key written since the last
   # cleaning. With more keys, the log is cleaned in several passes.
   # memory: 128MiB
 
@@ -89,7 +89,7 @@ log:
 # loops: 0
 
 limits:
-  # The maximum number of open connections; further ones are closed immediately.
+  # The maximum number of connections per listener; further ones are closed immediately.
   # connections: 10000
   # The maximum size of all requests held in memory. Beyond it, large ones are refused for a while.
   # received-bytes: 128MiB

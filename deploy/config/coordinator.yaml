@@ -69,7 +69,7 @@ log:
 # loops: 0
 
 limits:
-  # The maximum number of open connections; further ones are closed immediately.
+  # The maximum number of connections per listener; further ones are closed immediately.
   # connections: 10000
   # The maximum size of all requests held in memory. Beyond it, large ones are refused for a while.
   # received-bytes: 128MiB

@@ -1,3 +1,4 @@
+internal import DiskIO
 internal import Observability
 
 /// The broker's metrics.
@@ -50,5 +51,14 @@ struct BrokerMetrics: Sendable {
     malformedDeliveries = metrics.counter(
       CounterDescription(
         "newswire_broker_malformed_deliveries_total", "Malformed replication messages received from leaders."))
+  }
+
+  /// Adds what is computed from the state of the disks whenever it is read.
+  static func observe(_ folders: BrokerFolders, _ health: DiskHealth, in metrics: Metrics) {
+    let (opened, leftOutCount) = (folders.all.map(\.id), folders.leftOut.count)
+    metrics.observe(
+      GaugeDescription(
+        "newswire_broker_folders_unusable", "Disk folders that are full, hang, have failed or could not be opened."),
+      read: { Double(leftOutCount + opened.count { health.problem(of: $0) != nil }) })
   }
 }

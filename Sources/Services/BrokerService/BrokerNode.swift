@@ -68,7 +68,7 @@ public final class BrokerNode: NodeService {
     static let compactionMemory = ConfigurationKey(
       "compaction.memory", .size((64 << 10)...(1 << 36)), default: "128MiB",
       meaning:
-        "The maximum memory for the table of keys while a log is cleaned: 25 bytes for each key written since the last "
+        "The maximum memory for the table of keys while a log is cleaned: 27 bytes for each key written since the last "
         + "cleaning. With more keys, the log is cleaned in several passes.")
     static let catchUp = ConfigurationKey(
       "replication.catch-up-bytes", .size((1 << 20)...(1 << 40)), default: "128MiB",
@@ -104,6 +104,7 @@ public final class BrokerNode: NodeService {
     let id = BrokerID(environment.name.number ?? 0)
     health = DiskHealth(logger: environment.logger)
     health.take(found, in: folders.all)
+    BrokerMetrics.observe(folders, health, in: environment.metrics)
     let replication = ReplicationSettings(
       tls: environment.clientTLS,
       catchUp: CatchUpQuota(bytesPerSecond: environment.configuration.value(Keys.catchUp)))

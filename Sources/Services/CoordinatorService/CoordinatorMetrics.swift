@@ -16,6 +16,10 @@ enum CoordinatorMetrics {
       GaugeDescription("newswire_coordinator_partitions_without_leader", "Partitions without a leader."),
       read: { Double(view.image.partitions { $0.leader == nil }.count) })
     metrics.observe(
+      GaugeDescription(
+        "newswire_coordinator_partitions_under_replicated", "Partitions that have replicas out of sync."),
+      read: { Double(view.image.partitions { $0.isr.count < $0.replicas.count - $0.adding.count }.count) })
+    metrics.observe(
       GaugeDescription("newswire_coordinator_group_coordinators", "Group coordinators that are alive."),
       read: { Double(view.image.groupCoordinators.count(where: \.isLive)) })
     let brokers = GaugeDescription("newswire_coordinator_brokers", "Brokers by state.", labels: ["state"])

@@ -68,7 +68,8 @@ public enum NodeKeys {
   /// The maximum number of open connections.
   public static let connectionsMax = ConfigurationKey(
     "limits.connections", .integer(1...1_000_000), default: "10000",
-    meaning: "The maximum number of open connections; further ones are closed immediately. Each uses memory and a file "
+    meaning:
+      "The maximum number of connections per listener; further ones are closed immediately. Each uses memory and a file "
       + "descriptor.")
 
   /// The maximum number of bytes received but not yet processed.
