@@ -4,26 +4,26 @@ import Testing
 
 @Suite("Moving partitions")
 struct MoveTests {
-  private func quiet() -> MetadataPolicy {
+  func quiet() -> MetadataPolicy {
     var policy = MetadataPolicy()
     policy.balances = false
     policy.replicationFactorMax = 3
     return policy
   }
 
-  private func state(_ cluster: Cluster, _ index: Int = 0) throws -> PartitionState {
+  func state(_ cluster: Cluster, _ index: Int = 0) throws -> PartitionState {
     let states = try cluster.partitions("orders")
     return try #require(states.indices.contains(index) ? states[index] : nil)
   }
 
-  private func ids(_ numbers: Int32...) -> [BrokerID] { numbers.map { BrokerID($0) } }
+  func ids(_ numbers: Int32...) -> [BrokerID] { numbers.map { BrokerID($0) } }
 
-  private func target(_ index: Int32 = 0) -> ElectLeaders.Target {
+  func target(_ index: Int32 = 0) -> ElectLeaders.Target {
     ElectLeaders.Target(topic: .name("orders"), partition: PartitionIndex(index))
   }
 
   @discardableResult
-  private func move(
+  func move(
     _ cluster: inout Cluster, _ index: Int32 = 0, to replicas: [BrokerID], validateOnly: Bool = false
   ) throws -> Result<PartitionState, Refusal> {
     let request = ReassignPartitions(moves: [.init(target(index), to: replicas)], validateOnly: validateOnly)
@@ -34,7 +34,7 @@ struct MoveTests {
   }
 
   /// Reports an in-sync set as the partition's leader.
-  private func join(_ cluster: inout Cluster, _ index: Int32 = 0, isr: [BrokerID]) throws {
+  func join(_ cluster: inout Cluster, _ index: Int32 = 0, isr: [BrokerID]) throws {
     let state = try state(cluster, Int(index))
     let leader = try #require(state.leader.flatMap { cluster.image.broker($0) })
     let change = AlterPartitions.Change(
@@ -75,17 +75,6 @@ struct MoveTests {
     try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
     try join(&cluster, isr: ids(1, 2))
     #expect(try state(cluster).leader == BrokerID(2))
-  }
-
-  @Test("a drain that had no place goes on when there is one")
-  func drainGoesOn() throws {
-    var cluster = try Cluster(brokers: 2, policy: quiet())
-    try cluster.create("orders", assignments: [[1]])
-    for (id, isDraining): (Int32, Bool) in [(2, true), (1, true), (2, false)] {
-      try cluster.ask(.drainBroker(BrokerID(id), isDraining: isDraining, validateOnly: false))
-    }
-    try cluster.pass(.seconds(11), alive: [1, 2])
-    #expect(try state(cluster).target == ids(2))
   }
 
   @Test("moves without a leader to copy from hold up no others")
@@ -301,68 +290,6 @@ struct MoveTests {
     #expect(cluster.log.count == before)
   }
 
-  @Test("a drained broker's replicas move to others; then it can be removed")
-  func drains() throws {
-    var cluster = try Cluster(brokers: 4, policy: quiet())
-    try cluster.create("orders", assignments: [[1, 2, 3], [2, 3, 1], [2, 3, 4]])
-    guard
-      case .brokerDrained(let load) = try cluster.ask(
-        .drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
-    else { throw UnexpectedReply() }
-    #expect(load.replicaCount == 2 && load.leaderCount == 0)
-    #expect(try state(cluster).target == ids(4, 2, 3) && state(cluster, 1).target == ids(2, 3, 4))
-    #expect(cluster.refusal(.removeBroker(BrokerID(1), validateOnly: false))?.reason == .brokerInUse)
-    try join(&cluster, 0, isr: ids(1, 2, 3, 4))
-    try join(&cluster, 1, isr: ids(1, 2, 3, 4))
-    #expect(cluster.image.partitions(on: BrokerID(1)).isEmpty)
-    try cluster.pass(.seconds(5), alive: [2, 3, 4])
-    try cluster.ask(.removeBroker(BrokerID(1), validateOnly: false))
-    #expect(cluster.image.broker(BrokerID(1)) == nil)
-  }
-
-  private func drain(_ cluster: inout Cluster, _ id: Int32, validateOnly: Bool = false) throws -> BrokerLoad {
-    let request = MetadataRequest.drainBroker(BrokerID(id), isDraining: true, validateOnly: validateOnly)
-    guard case .brokerDrained(let load) = try cluster.ask(request) else { throw UnexpectedReply() }
-    return load
-  }
-
-  @Test("what no other broker can take waits until one comes; an ended drain ends its moves")
-  func drainWaits() throws {
-    var cluster = try Cluster(brokers: 3, policy: quiet())
-    try cluster.create("orders", assignments: [[1, 2, 3]])
-    let before = cluster.log.count
-    #expect(try drain(&cluster, 1, validateOnly: true).stuckCount == 1)
-    #expect(cluster.log.count == before, "a trial changes nothing")
-    #expect(try drain(&cluster, 1, validateOnly: false).stuckCount == 1)
-    #expect(try state(cluster).target.isEmpty)
-    try cluster.start(broker: 4)
-    #expect(try drain(&cluster, 1, validateOnly: false).stuckCount == 0)
-    #expect(try state(cluster).adding == ids(4))
-    try cluster.ask(.drainBroker(BrokerID(1), isDraining: false, validateOnly: false))
-    #expect(try state(cluster).replicas.map(\.broker) == ids(1, 2, 3))
-    #expect(try state(cluster).target.isEmpty)
-  }
-
-  @Test("a drain chooses another broker when its choice goes and stays away, and not when that is back soon")
-  func drainChoosesAgain() throws {
-    var cluster = try Cluster(brokers: 5, policy: quiet())
-    try cluster.create("orders", assignments: [[1, 2, 3]])
-    try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
-    #expect(try state(cluster).adding == ids(4))
-    try cluster.pass(.seconds(4), alive: [1, 2, 3, 5])
-    try cluster.pass(.seconds(4), alive: [1, 2, 3, 5])
-    #expect(cluster.image.broker(BrokerID(4))?.availability == .fenced)
-    try cluster.pass(.seconds(4), alive: [1, 2, 3, 5])
-    try cluster.heartbeat(4)
-    for _ in 0..<10 { try cluster.pass(.seconds(4), alive: [1, 2, 3, 4, 5]) }
-    #expect(try state(cluster).adding == ids(4))
-    for _ in 0..<10 { try cluster.pass(.seconds(4), alive: [1, 2, 3, 5]) }
-    #expect(try state(cluster).target == ids(5, 2, 3) && state(cluster).adding == ids(5))
-    #expect(try state(cluster).replicas.map(\.broker) == ids(1, 2, 3, 5))
-    try join(&cluster, isr: ids(1, 2, 3, 5))
-    #expect(cluster.image.partitions(on: BrokerID(1)).isEmpty)
-  }
-
   @Test("a topic's replication factor rises and falls")
   func replicationFactor() throws {
     var cluster = try Cluster(brokers: 3, policy: quiet())
@@ -395,58 +322,6 @@ struct MoveTests {
     let targets = try cluster.partitions("__consumer_offsets").map(\.target)
     #expect(targets.allSatisfy { $0.count == 3 })
     for id in Int32(1)...3 { #expect((15...18).contains(targets.count { $0.first == BrokerID(id) })) }
-  }
-
-  @Test("the shards of groups let a drained broker go though no other can take its replicas")
-  func consumerOffsetsShrink() throws {
-    var cluster = try Cluster(brokers: 3)
-    try cluster.start(groupCoordinator: 1)
-    try cluster.ask(.ensureConsumerOffsets(UUID128(high: 5, low: 5)))
-    #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.replicationFactor == 3 })
-    try cluster.ask(.drainBroker(BrokerID(3), isDraining: true, validateOnly: false))
-    #expect(cluster.image.partitions(on: BrokerID(3)).isEmpty)
-    #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.replicationFactor == 2 && $0.leader != nil })
-    try cluster.ask(.drainBroker(BrokerID(3), isDraining: false, validateOnly: false))
-    #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.target.count == 3 })
-  }
-
-  @Test("a drain is stuck while its new place is lost, or too few of the others live", arguments: [4, 2] as [Int32])
-  func drainThatCannotEnd(lost: Int32) throws {
-    var cluster = try Cluster(brokers: 4, policy: quiet())
-    try cluster.create("orders", assignments: [lost == 4 ? [1, 2, 3] : [1, 2]])
-    #expect(try drain(&cluster, 1).stuckCount == 0)
-    try cluster.pass(.seconds(5), alive: [1, 2, 3, 4].filter { $0 != lost })
-    #expect(try drain(&cluster, 1).stuckCount == 1)
-  }
-
-  @Test("what a lost broker alone has is stuck until an unclean election, after which the move ends")
-  func drainOfTheLost() throws {
-    var cluster = try Cluster(brokers: 4, policy: quiet())
-    try cluster.create("orders", assignments: [[3, 2, 1]])
-    try join(&cluster, isr: ids(3, 1))
-    try cluster.pass(.seconds(5), alive: [2, 4])
-    #expect(try state(cluster).leader == nil)
-    #expect(try drain(&cluster, 3).stuckCount == 1)
-    #expect(try state(cluster).target == ids(4, 2, 1))
-    let ends = [BrokerID(2): LogReach(lastEpoch: .zero, endOffset: Offset(7))]
-    let place = try cluster.place("orders", 0)
-    try cluster.ask(
-      .electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: ends.mapValues { .init(end: $0) }]))))
-    try join(&cluster, isr: ids(2, 4))
-    #expect(try state(cluster).target.isEmpty && state(cluster).replicas.map(\.broker) == ids(4, 2, 1))
-    #expect(try drain(&cluster, 3).replicaCount == 0)
-  }
-
-  @Test("a partition whose only replica is lost begins anew where a drain moves it")
-  func drainOfTheOnly() throws {
-    var cluster = try Cluster(brokers: 2, policy: quiet())
-    try cluster.create("orders", assignments: [[1]])
-    try cluster.pass(.seconds(11), alive: [2])
-    try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
-    let place = try cluster.place("orders", 0)
-    try cluster.ask(
-      .electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: [BrokerID(2): .init(end: .nothing)]]))))
-    #expect(try state(cluster).leader == BrokerID(2))
   }
 
   @Test("an unclean election takes the fullest replica that lives, names what may be lost, and only where nobody leads")
@@ -583,5 +458,20 @@ struct MoveTests {
     cluster.commitsAtOnce = true
     cluster.commit()
     #expect(try cluster.partitions("orders").allSatisfy { $0.leader != nil && $0.leader != BrokerID(1) })
+  }
+
+  @Test("of equally long logs, an unclean election takes one that has room to grow")
+  func uncleanTie() throws {
+    var cluster = try Cluster(brokers: 3, policy: quiet())
+    try cluster.create("orders", assignments: [[1, 2, 3]])
+    let change = AlterTopics.Change(topic: .name("orders"), set: ["min.insync.replicas": "1"])
+    try cluster.ask(.alterTopics(AlterTopics(changes: [change])))
+    try join(&cluster, isr: ids(1))
+    try cluster.pass(.seconds(5), alive: [2, 3])
+    try cluster.heartbeat(2, isFull: true)
+    let log = ElectLeaders.Candidate(end: LogReach(lastEpoch: .zero, endOffset: Offset(7)))
+    let logs = [try cluster.place("orders", 0): [BrokerID(2): log, BrokerID(3): log]]
+    try cluster.ask(.electLeaders(ElectLeaders(partitions: [target()], kind: .unclean(logs))))
+    #expect(try state(cluster).isr == ids(3))
   }
 }

@@ -335,4 +335,16 @@ struct TopicTests {
     #expect(try cluster.create("b", partitions: 3).refusal?.reason == .resourceExhausted)
     #expect(try cluster.create("b", partitions: 2).get().partitionCount == 2)
   }
+
+  @Test("a repeated alteration does not undo a later one, even if it had nothing to change at first")
+  func repeatedWithoutChange() throws {
+    var cluster = try Cluster(brokers: 1)
+    try cluster.create("orders")
+    let written = try [("a", "1000"), ("b", "1000"), ("c", "2000"), ("b", "1000")].map { id, age in
+      let change = AlterTopics.Change(topic: .name("orders"), set: ["retention.ms": age])
+      try cluster.ask(.alterTopics(AlterTopics(requestID: id, changes: [change])))
+      return cluster.log.count
+    }
+    #expect(written[3] == written[2])
+  }
 }

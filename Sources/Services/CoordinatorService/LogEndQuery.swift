@@ -12,8 +12,14 @@ struct LogEndQuery: Sendable {
   /// What the brokers have said.
   struct Findings {
     var ends: [TopicPartition: [BrokerID: Candidate]] = [:]
-    /// For each partition that has one, an active broker that has not answered.
+    /// For each partition that has one, an active broker that has not answered, or cannot tell for now.
     var silent: [TopicPartition: BrokerID] = [:]
+  }
+
+  private struct Answer {
+    var ends: [TopicPartition: Candidate] = [:]
+    /// The logs that may be intact, but whose ends are unknown.
+    var unknown: [TopicPartition] = []
   }
 
   private static let timeout = Duration.seconds(3)
@@ -29,44 +35,47 @@ struct LogEndQuery: Sendable {
       for replica in state.replicas { asked[replica.broker, default: []].append(place) }
     }
     var findings = Findings()
-    await withTaskGroup(of: (BrokerID, [TopicPartition: Candidate]?).self) { group in
+    await withTaskGroup(of: (BrokerID, Answer).self) { group in
       for (id, places) in asked {
         guard let broker = image.broker(id), broker.availability != .fenced,
           let address = broker.registration.listeners.first
         else { continue }
-        group.addTask { (id, try? await self.ends(of: places, at: address)) }
+        group.addTask { (id, (try? await self.ends(of: places, at: address)) ?? Answer(unknown: places)) }
       }
       for await (broker, found) in group {
-        for (place, end) in found ?? [:] { findings.ends[place, default: [:]][broker] = end }
-        guard found == nil, image.broker(broker)?.availability == .active else { continue }
-        for place in asked[broker] ?? [] { findings.silent[place] = broker }
+        for (place, end) in found.ends { findings.ends[place, default: [:]][broker] = end }
+        guard image.broker(broker)?.availability == .active else { continue }
+        for place in found.unknown { findings.silent[place] = broker }
       }
     }
     return findings
   }
 
-  private func ends(
-    of places: [TopicPartition], at address: ListenerAddress
-  ) async throws -> [TopicPartition: Candidate] {
+  private func ends(of places: [TopicPartition], at address: ListenerAddress) async throws -> Answer {
     let byTopic = Dictionary(grouping: places, by: \.topic).sorted { $0.key < $1.key }
     var request = NewswireV1.DescribeLogsRequest(
       topics: byTopic.map { topic, places in
         NewswireV1.TopicPartitions(topicID: topic.bytes, partitions: places.map(\.partition.rawValue))
       })
-    var ends: [TopicPartition: Candidate] = [:]
+    var found = Answer()
     repeat {
       let answer = try await channels.channel(to: address, on: loop).unary(
         NewswireV1.Broker.describeLogs, request, options: CallOptions(timeout: Self.timeout))
-      // A broker that still takes itself for the leader may go on writing.
-      for log in answer.logs where log.error == nil && !log.leader {
+      for log in answer.logs {
         guard let topic = UUID128(bytes: log.topicID) else { continue }
-        ends[TopicPartition(topic: topic, partition: PartitionIndex(log.partition))] =
-          Candidate(
+        let place = TopicPartition(topic: topic, partition: PartitionIndex(log.partition))
+        switch log.error.map({ Refusal(detail: $0).reason }) {
+        // A broker that still takes itself for the leader may go on writing.
+        case nil where log.leader, .diskFull, .resourceExhausted: found.unknown.append(place)
+        case nil:
+          found.ends[place] = Candidate(
             end: MetadataCodec.position(lastEpoch: log.lastEpoch, endOffset: log.logEndOffset),
             folder: UUID128(bytes: log.folderID))
+        default: break
+        }
       }
       request.pageToken = answer.nextPageToken
     } while !request.pageToken.isEmpty
-    return ends
+    return found
   }
 }

@@ -93,6 +93,7 @@ extension Draft {
     if broker.folderFaults != heartbeat.folderFaults {
       emit(.brokerFoldersChanged(broker.id, heartbeat.folderFaults))
       settlePartitions(on: [broker.id])
+      growConsumerOffsets()
     }
     for (place, damage) in heartbeat.damaged.sorted(by: { $0.key < $1.key }) {
       noteDamage(place, on: broker.id, damage)

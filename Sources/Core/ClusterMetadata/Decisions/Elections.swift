@@ -64,10 +64,10 @@ extension Draft {
     if let leader = state.leader { return ElectLeaders.Outcome(target: target, leader: .success(leader)) }
     let (place, _) = try resolve(target)
     let living = living(state, ends)
-    // The first of those with the most complete log.
     let fullest = living.compactMap { ends[$0] }.max()
-    let beginner = beginner(of: state)
-    guard let winner = fullest.flatMap({ most in living.first { ends[$0] == most } }) ?? beginner else {
+    let best = living.filter { ends[$0] == fullest }
+    let withRoom = best.first { image.broker($0)?.availability(of: state.folder(on: $0)) == .active }
+    guard let winner = withRoom ?? best.first ?? beginner(of: state) else {
       throw Refusal(
         .leaderNotAvailable, "no replica of \(name(place)) is alive: its brokers are \(state.replicas.map(\.broker))")
     }

@@ -132,13 +132,15 @@ extension Draft {
     }
   }
 
-  /// Cancels the moves that remove replicas from the broker.
+  /// Lets the broker keep the replicas that are moving elsewhere. Whatever else those moves are for goes on.
   mutating func endDrain(of id: BrokerID) {
-    for (place, state) in image.partitions(where: { !$0.target.isEmpty && !$0.target.contains(id) })
-    where !state.isNewPlace(id) {
-      // A move that cannot be cancelled continues.
-      let circumstances = circumstances(place.topic, state)
-      if let ended = try? state.moving(to: [], in: circumstances, name(place)) { settle(place, ended) }
+    plan(image.partitions { !$0.targetOrReplicas.contains(id) && !$0.isNewPlace(id) }) { state, _ in
+      let newPlaces = state.target.indices.filter { state.isNewPlace(state.target[$0]) }
+      let own = state.replicas.firstIndex { $0.broker == id }
+      guard let successor = newPlaces.first(where: { $0 == own }) ?? newPlaces.first else { return nil }
+      var target = state.target
+      target[successor] = id
+      return target
     }
   }
 

@@ -28,11 +28,11 @@ extension Draft {
     requestID.flatMap { image.remembered("\(call.rawValue)/\($0)") }
   }
 
-  /// Remembers the topics for which a request succeeded, if it changed anything.
+  /// Remembers the topics for which a request succeeded, unless this attempt adds nothing to earlier ones.
   mutating func remember(
     _ call: RememberedCall, _ requestID: String?, _ outcomes: [RememberedRequest.TopicOutcome]
   ) {
-    guard let requestID, !records.isEmpty else { return }
+    guard let requestID, !records.isEmpty || outcomes.count > succeeded(call, requestID).count else { return }
     emit(.requestRemembered(RememberedRequest(id: "\(call.rawValue)/\(requestID)", topics: outcomes)))
   }
 

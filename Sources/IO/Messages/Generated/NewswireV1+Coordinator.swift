@@ -534,7 +534,7 @@ extension NewswireV1 {
     public var partitions: [NewswireV1.PartitionReassignment] = []
     /// Only validate; change nothing.
     public var validateOnly: Bool = false
-    /// Makes the call safe to retry; see the service.
+    /// Not used: a repeated call sets the same targets again, even if another call has changed them since.
     public var requestID: String = ""
 
     /// The message with every field at its default.
@@ -641,7 +641,7 @@ extension NewswireV1 {
     public var cancel: Bool = false
     /// Only validate; change nothing. The response says how much there is to move.
     public var validateOnly: Bool = false
-    /// Makes the call safe to retry; see the service.
+    /// Not used: a repeated call changes nothing, unless another call has undone the first one.
     public var requestID: String = ""
 
     /// The message with every field at its default.
@@ -727,7 +727,7 @@ extension NewswireV1 {
   /// fewer, if those are more than 32,768 in all.
   /// If a call is repeated with the same id, these topics get the same result as before, and only those that were refused
   /// are tried again. So a client that lost the response can simply retry. Without an id, each call is a separate change.
-  /// Elections and draining can be repeated without an id.
+  /// A topic that has been deleted in between is created again. Elections, moves and draining ignore the id.
   ///
   /// With `validate_only`, everything is validated and answered as in a real call, but nothing is changed.
   ///

@@ -26,7 +26,7 @@ extension NewswireV1 {
     /// The group's name, 1 to 255 bytes. The group is created when its first member joins.
     public var group: String = ""
     /// The member's id: any text of 1 to 64 bytes, preferably a new UUID for each start. Two processes with the same id
-    /// count as one member: both are assigned all its partitions.
+    /// take turns in fencing each other: the one that has joined last has the partitions.
     public var memberID: String = ""
     /// Makes the member static: a name of 1 to 255 bytes that does not change when the member restarts. A static member
     /// that leaves with epoch -2 gets its partitions back if it rejoins before the session timeout. Empty: a dynamic
