@@ -8,6 +8,8 @@ internal import Transport
 
 extension GroupCalls {
   private static let pageSizeMax = 1000
+  /// The metadata key with which one group coordinator tells another its `ownership`.
+  private static let ownershipKey = "newswire-shard-epochs"
 
   /// `ListGroups`: returns one page of all groups in the cluster. Each group coordinator is asked for its own.
   func listGroups(_ request: API.ListGroupsRequest, _ context: CallContext) async throws -> API.ListGroupsResponse {
@@ -16,7 +18,12 @@ extension GroupCalls {
       states: Set(try request.states.compactMap(state)), prefix: request.prefix,
       after: request.pageToken.isEmpty ? nil : try GroupID(request.pageToken), limit: limit + 1)
     if context.callingNode?.role == .groupCoordinator {
-      return page(try await ownGroups(question, in: view.image), limit)
+      let image = view.image
+      // Otherwise, each of the two might leave a shard to the other.
+      if let theirs = context.metadata.first(Self.ownershipKey), theirs != ownership(in: image) {
+        throw Refusal(.notGroupCoordinator, "the owners of shards are changing")
+      }
+      return page(try await ownGroups(question, in: image), limit)
     }
     return try await routing.route(
       context, responsible: { () throws(Refusal) in .here },
@@ -25,6 +32,11 @@ extension GroupCalls {
         return page(try await allGroups(question, request, in: image, context), limit)
       },
       remote: { _, _ in throw Refusal(.internal, "every group coordinator can list groups") })
+  }
+
+  /// Changes whenever a shard gets another owner.
+  private func ownership(in image: MetadataImage) -> String {
+    String(image.groupShards.reduce(0) { $0 &+ Int($1.epoch.rawValue) })
   }
 
   private func page(_ groups: [API.GroupListing], _ limit: Int) -> API.ListGroupsResponse {
@@ -65,13 +77,13 @@ extension GroupCalls {
     }
     let channel = channels.channel(to: address, on: context.loop)
     let timeout = context.deadline.map { max($0 - monotonicNow(), .milliseconds(1)) } ?? .seconds(10)
+    var options = CallOptions(timeout: timeout)
+    options.metadata.add(Self.ownershipKey, ownership(in: image))
     var request = request
     var groups: [API.GroupListing] = []
     repeat {
-      let wanted = request
-      let response = try await answer {
-        try await channel.unary(
-          API.GroupCoordinator.listGroups, wanted, options: CallOptions(timeout: timeout))
+      let response = try await answer { [request, options] in
+        try await channel.unary(API.GroupCoordinator.listGroups, request, options: options)
       }
       groups += response.groups
       request.pageToken = response.nextPageToken
