@@ -16,8 +16,8 @@ final class OffsetCommits {
     let done: GroupSession.Done
     let deadline: Instant
     var attempts = 0
-    /// True if some of its partitions have been taken away before their offsets were committed.
-    var hasLost = false
+    /// Those of its partitions that have been taken away before their offsets were committed.
+    var lost: Set<TopicPartition> = []
 
     /// True if `offset` has to be sent. An automatic commit must not move an explicit one backwards, unless the log
     /// itself was truncated. An explicit one is always sent: one that has failed may still have been written.
@@ -28,15 +28,15 @@ final class OffsetCommits {
 
     mutating func lose(_ partitions: [TopicPartition], committed: [TopicPartition: GroupSession.Offset]) {
       for partition in partitions {
-        if let lost = offsets.removeValue(forKey: partition), needs(lost, after: committed[partition]) {
-          hasLost = true
+        if let offset = offsets.removeValue(forKey: partition), needs(offset, after: committed[partition]) {
+          lost.insert(partition)
         }
       }
     }
 
     /// The result if there is nothing left to commit.
     var resultWithoutOffsets: Result<Void, NewswireError> {
-      guard hasLost else { return .success(()) }
+      guard !lost.isEmpty else { return .success(()) }
       return .failure(NewswireError(.partitionNotAssigned, "the group has revoked the partitions in the meantime"))
     }
   }
@@ -148,6 +148,7 @@ final class OffsetCommits {
       let refused = Set(
         response.message.offsets.filter { $0.error != nil }.map { TopicPartition($0.topic, $0.partition) })
       for partition in sent where !refused.contains(partition) {
+        current?.lost.remove(partition)
         if let offset = current?.offsets.removeValue(forKey: partition) { committed[partition] = offset }
       }
     case .failure(let status): error = NewswireError(status)
@@ -155,7 +156,7 @@ final class OffsetCommits {
     error = error.map { session.noteFailure($0) }
     guard let error else {
       if let rest = current, !rest.offsets.isEmpty { return send(rest) }
-      return finish(commit, .success(()))
+      return finish(commit, (current ?? commit).resultWithoutOffsets)
     }
     // The epoch may have changed during the call. The member has a new one already, or will soon.
     let isStale = error.reason == .fencedMemberEpoch && (session.epoch != epoch || commit.attempts < 3)
