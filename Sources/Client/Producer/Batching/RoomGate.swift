@@ -6,20 +6,21 @@ internal import Synchronization
 /// missed.
 final class RoomGate: Sendable {
   private struct State {
-    var generation = 0
     var nextTicket = 0
     var waiting: [Int: CheckedContinuation<Void, any Error>] = [:]
     var isClosed = false
   }
 
   private let state = Mutex(State())
+  /// Changed under the lock, but read without it for every record.
+  private let openings = Atomic(0)
 
-  var generation: Int { state.withLock { $0.generation } }
+  var generation: Int { openings.load(ordering: .acquiring) }
 
   /// Wakes all waiting tasks to try again.
   func open() {
     let waiting = state.withLock { state in
-      state.generation += 1
+      openings.add(1, ordering: .releasing)
       defer { state.waiting = [:] }
       return state.waiting
     }
@@ -41,7 +42,7 @@ final class RoomGate: Sendable {
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         let isOver = state.withLock { state in
-          if state.generation != generation || state.isClosed || Task.isCancelled { return true }
+          if self.generation != generation || state.isClosed || Task.isCancelled { return true }
           state.waiting[ticket] = continuation
           return false
         }
