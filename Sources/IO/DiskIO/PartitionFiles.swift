@@ -210,7 +210,7 @@ struct PartitionFiles: LogStorage, Sendable {
     do { descriptor = try SystemCalls.open(path(file), flags: flags) } catch {
       guard case .outOfDescriptors = error else { throw attributed(error) }
       cache.forgetHalf()
-      descriptor = try SystemCalls.open(path(file), flags: flags)
+      do { descriptor = try SystemCalls.open(path(file), flags: flags) } catch { throw attributed(error) }
     }
     if Int(descriptor) >= cache.descriptorsEnd { cache.forgetHalf() }
     let reference = FileReference(descriptor: descriptor) { close($0) }
