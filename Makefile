@@ -138,6 +138,10 @@ bench-failover: build ## measure what losing a broker costs, and what replicatio
 bench-forwarding: build ## measure calls through a broker that does not lead (BENCH="--only stream fetch")
 	@"$$(Tests/python-environment)" Tests/Bench/forwarding $(BENCH)
 
+.PHONY: bench-reading
+bench-reading: build ## measure replays by a plain gRPC client, in every form (BENCH="--partitions 100")
+	@"$$(Tests/python-environment)" Tests/Bench/reading $(BENCH)
+
 .PHONY: bench-restart
 bench-restart: build ## measure how soon a broker serves again, with 50 GB of log (BENCH="--gigabytes 30")
 	@"$$(Tests/python-environment)" Tests/Bench/restart $(BENCH)

@@ -12,11 +12,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import grpc  # noqa: E402
 
-from Harness.cluster import Cluster, programs, until  # noqa: E402
+from Harness.cluster import Cluster, programs, read_bytes, until  # noqa: E402
 from Harness.stubs import broker, types  # noqa: E402
 from servers import say  # noqa: E402
 
-__all__ = ["OneBroker", "Probed", "broker", "grpc", "say", "signal", "types", "until"]
+__all__ = ["OneBroker", "Probed", "broker", "grpc", "read_bytes", "say", "signal", "types", "until"]
 
 PROBED = 20
 
@@ -97,9 +97,9 @@ class OneBroker(Probed):
             words = (self.data / "revived.log").read_text()[-3000:]
             raise SystemExit(f"restart: not served: {self.last_error}\n{words}") from None
         read = time.monotonic() - began
-        io = dict(line.split(": ") for line in Path(f"/proc/{self.started.pid}/io").read_text().splitlines())
+        scanned = read_bytes(self.started.pid)
         until("writes", lambda: self.takes_records(topic, partitions), 60)
-        return read, time.monotonic() - began, int(io["rchar"])
+        return read, time.monotonic() - began, scanned
 
     def files(self):
         for folder, _, names in os.walk(self.data / "broker-1"):

@@ -118,7 +118,7 @@ struct ColdReadTests {
       let isOnDisk = try isCold && forget(bench.file(Self.segment))
       let (isLookUp, found) = try await read(log, from: offsets.lowerBound, bytesMax: bytesMax, below: 7, hint)
       #expect(found?.batches.slice?.array == offsets.flatMap { stamped(content, $0) })
-      if isOnDisk || bytesMax < content.count { #expect(isLookUp) }
+      if isOnDisk { #expect(isLookUp) }
       hint = found?.next
     }
     try await log.close()

@@ -33,6 +33,11 @@ def peak_bytes(pid):
     return status_bytes(pid, "VmHWM")
 
 
+def read_bytes(pid):
+    """How much a process has read so far, from files and sockets."""
+    return int(Path(f"/proc/{pid}/io").read_text().split()[1])
+
+
 def programs():
     """The folder of the programs under test."""
     return Path(os.environ.get("NEWSWIRE_BIN", ROOT / ".build/release")).resolve()

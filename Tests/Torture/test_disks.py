@@ -4,13 +4,12 @@ clear message."""
 import json
 import os
 import time
-from pathlib import Path
 
 import grpc
 import pytest
 
 from Harness import stubs
-from Harness.cluster import until
+from Harness.cluster import read_bytes, until
 from Harness.stubs import broker, types
 from Torture.ailing import AilingDisk
 from Torture.machines import BROKERS, MACHINES, Machines, every_pair
@@ -268,10 +267,9 @@ def test_the_last_replica_in_sync_serves_its_records_after_a_restart(cluster):
 
 def bytes_read_in(seconds, pid):
     """From files and sockets."""
-    counters = Path(f"/proc/{pid}/io")
-    before = int(counters.read_text().split()[1])
+    before = read_bytes(pid)
     time.sleep(seconds)
-    return int(counters.read_text().split()[1]) - before
+    return read_bytes(pid) - before
 
 
 def test_a_full_disk_gives_leadership_away_until_there_is_room(scratch):

@@ -200,9 +200,13 @@ extension PartitionLog {
       SystemCalls.isInMemory(FileRange(file, bytes))
     else { return .lookUp(search) }
     let buffers = thread.buffers(forOld: areOld)
-    let room = buffers.take(bytes.count...bytes.count)
-    let read = try? LogRead(search, of: file, into: room, or: ByteSlice(thread.scratch, count: bytes.count)) {
-      SystemCalls.readCached(file, at: $0, into: $1, knownInMemory: true)
+    // The size of an old batch is not known yet. The first may be larger than what was asked for.
+    let bytesMax = areOld ? ReadBuffers.bufferBytes : bytes.count
+    let room = buffers.take(bytes.count...bytesMax)
+    let read = try? LogRead(search, of: file, into: room, or: ByteSlice(thread.scratch, count: bytesMax)) {
+      let part = $0..<$0 + $1.count
+      let isInMemory = part.upperBound <= bytes.upperBound || SystemCalls.isInMemory(FileRange(file, part))
+      return SystemCalls.readCached(file, at: $0, into: $1, knownInMemory: isInMemory)
     }
     if let room { buffers.shrink(room, to: read?.batches.count ?? 0) }
     return read.map { .read(noted($0, from: file, isCold: false)) } ?? .lookUp(search)

@@ -194,13 +194,13 @@ final class ConsumeCursor {
   private func done(_ step: ReadStep) {
     guard !isClosed else { return }
     switch step {
-    case .answer(let answer, let packed):
+    case .answer(let answer, let packed, let hasMore):
       if let error = answer.error { return failed(Refusal(detail: error), isReading: true) }
       lostSince = nil
       start = .offset(Offset(answer.nextOffset))
       hasAnswered = true
       leaderEpoch = answer.epochToResumeWith.map { LeaderEpoch($0) } ?? leaderEpoch
-      owner?.took(.answer(ended(answer), packed: packed), self)
+      owner?.took(.answer(ended(answer), packed: packed, hasMore: hasMore), self)
     case .waiting:
       isWaiting = source != nil
       owner?.took(step, self)

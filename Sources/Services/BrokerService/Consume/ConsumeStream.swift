@@ -131,9 +131,10 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     reserve(-reservedBytes / readingCount)
     readingCount -= 1
     switch step {
-    case .answer(let answer, let packed):
+    case .answer(let answer, let packed, let hasMore):
       if packed.bytes.isEmpty { call.send(answer) } else { call.send(answer, with: packed.bytes) }
-      if answer.end { end(cursor) } else { ready.append(cursor) }
+      // A turn lasts until what was decoded is sent. After those of all others, it would have been displaced.
+      if answer.end { end(cursor) } else { ready.insert(cursor, at: hasMore ? 0 : ready.endIndex) }
     case .waiting: break
     case .failed(let refusal): fail(cursor, refusal)
     }

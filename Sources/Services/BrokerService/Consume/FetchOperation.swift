@@ -149,7 +149,9 @@ final class FetchOperation: CursorOwner {
 
   func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay {
     relays.relay(over: channel, wishes) {
-      FetchRelay(channel, wishes, call.context) { [weak self] in self?.room ?? 0 }
+      FetchRelay(channel, wishes, call.context) { [weak self] in
+        self.map { ($0.wantedBytes.lowerBound - $0.bytes, $0.room) } ?? (0, 0)
+      }
     }
   }
 
@@ -199,7 +201,7 @@ final class FetchOperation: CursorOwner {
     guard keptAlive != nil, cursor === reading else { return }
     reading = nil
     switch step {
-    case .answer(let answer, let packed):
+    case .answer(let answer, let packed, _):
       take(answer, answer.records.isEmpty ? packed : PackedRecords(fetched: answer.records), cursor)
     // A partition without an answer yet will give one as soon as it can.
     case .waiting: break
@@ -242,6 +244,8 @@ final class FetchOperation: CursorOwner {
       payloads[index].append(isStructured ? .bytes(records.bytes) : answer.batches)
       answers[index].batchesBytes += Int32(answer.batches.count)
     }
+    // Records hardly ever fill an answer exactly. The next partition would have a whole batch read for what is left.
+    if room < min(size, bytesMax / 8), bytes >= wantedBytes.lowerBound { bytesMax = bytes }
     // Asked again, the cursor waits until there is more.
     if wantsMore, sizes[index] < cursor.wishes.bytesMax { turns.isReady(index) }
   }

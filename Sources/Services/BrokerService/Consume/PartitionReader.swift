@@ -43,7 +43,8 @@ struct ReadWishes: Sendable {
 /// The result of one reading step.
 enum ReadStep: Sendable {
   /// Records, or just new offsets. Plain records of a replica on this broker are `packed`, not part of the response.
-  case answer(NewswireV1.ConsumeResponse, packed: PackedRecords = .none)
+  /// With `hasMore`, the next ones have been decoded too, and take memory until they are asked for.
+  case answer(NewswireV1.ConsumeResponse, packed: PackedRecords = .none, hasMore: Bool = false)
   /// There is nothing to read. The reader will be woken when that may have changed.
   case waiting
   /// Reading has ended with this refusal.
@@ -72,6 +73,8 @@ final class PartitionReader {
   /// Decoded records that have not been requested yet, the next ones last.
   private var prepared: [RecordsPart] = []
   private var preparedBytes = 0
+  /// True if some were dropped since the last answer. That ends the turn, or decoding them again could prolong it for ever.
+  private var wasDisplaced = false
   /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
   private var readIn: LeaderEpoch?
   /// What the caller has last been told. Both can change without any record for it.
@@ -150,7 +153,8 @@ final class PartitionReader {
       position = part.nextOffset
       preparedBytes -= part.heldBytes
       partition.readAhead.note(self, holds: preparedBytes, at: partition.loop.now)
-      return completion(.answer(news(), packed: part.records))
+      let hasMore = !exchange(&wasDisplaced, with: false) && !prepared.isEmpty
+      return completion(.answer(news(), packed: part.records, hasMore: hasMore))
     }
     readIn = partition.state.visible?.epoch
     do throws(Refusal) {
@@ -173,7 +177,10 @@ final class PartitionReader {
   }
 
   /// Drops the decoded records. They are read again once they are requested.
-  func dropPrepared() { (prepared, preparedBytes) = ([], 0) }
+  func dropPrepared() {
+    if !prepared.isEmpty { wasDisplaced = true }
+    (prepared, preparedBytes) = ([], 0)
+  }
 
   /// Stops reading.
   func cancel() {

@@ -11,10 +11,12 @@ struct PartsOfRecords {
   private static let heldBytesMax = 16 << 20
 
   let from: Offset
-  /// The offset of the first record that was left out for lack of memory.
+  /// The offset of the first record that was left out for lack of room.
   private(set) var stoppedAt: Offset?
   /// No further batch is begun at this much memory.
   private let room: Int
+  /// A `Fetch` takes one part, and would throw the others away.
+  private let isOnePart: Bool
   private var parts: [RecordsPart] = []
   private var partsBytes = 0
   private var packer: RecordPacker
@@ -23,6 +25,7 @@ struct PartsOfRecords {
   init(from: Offset, for field: PackedRecords.Field, bytesMax: Int, batchesBytes: Int, room: Int = heldBytesMax) {
     self.from = from
     self.room = room
+    isOnePart = field == .fetched
     packer = RecordPacker(for: field, weightMax: bytesMax)
     packer.expect(batchesBytes)
   }
@@ -55,6 +58,7 @@ struct PartsOfRecords {
       offset: offset.rawValue, timestampMs: time.rawValue, key: record.key.map(bytes), value: record.value.map(bytes),
       headers: headers)
     {
+      guard !isOnePart else { return stoppedAt = offset }
       close(at: offset)
     }
   }

@@ -32,14 +32,16 @@ final class FetchRelay: ReadRelay {
   private let channel: Channel
   private let wishes: ReadWishes
   private let context: CallContext
-  /// How many bytes still fit into the caller's response.
-  private let room: () -> Int
+  /// How many bytes the caller's response still needs, and how many fit into it.
+  private let room: () -> (missing: Int, free: Int)
   private var sources: [RemoteSource] = []
   private var openCount = 0
   private var round: Round?
   private var isScheduled = false
 
-  init(_ channel: Channel, _ wishes: ReadWishes, _ context: CallContext, room: @escaping () -> Int) {
+  init(
+    _ channel: Channel, _ wishes: ReadWishes, _ context: CallContext, room: @escaping () -> (missing: Int, free: Int)
+  ) {
     self.channel = channel
     self.wishes = wishes
     self.context = context
@@ -81,10 +83,13 @@ final class FetchRelay: ReadRelay {
     guard round?.sources.allSatisfy({ $0.hasAnswered || !$0.isOpen }) ?? true else { return }
     cancelRound()
     let wanted = sources.filter { $0.isAwaited || !$0.hasAnswered }
+    let (waits, room) = (wanted.allSatisfy(\.hasAnswered), room())
+    // Other brokers may bring what is missing, so no call waits for all of it.
     let request = NewswireV1.FetchRequest(
       partitions: wanted.map(\.wanted), form: wishes.form,
-      maxWait: wanted.allSatisfy(\.hasAnswered) ? GoogleProtobuf.Duration(FetchOperation.waitMax) : nil,
-      maxBytes: Int32(max(1, room())), rack: wishes.rack, checked: wishes.isChecked)
+      maxWait: waits ? GoogleProtobuf.Duration(FetchOperation.waitMax) : nil,
+      minBytes: waits ? 0 : Int32(max(0, room.missing)), maxBytes: Int32(max(1, room.free)), rack: wishes.rack,
+      checked: wishes.isChecked)
     let round = Round(wanted)
     self.round = round
     round.completion = { [weak self] in self?.answered(wanted, $0) }

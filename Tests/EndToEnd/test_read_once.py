@@ -1,0 +1,51 @@
+"""A replay reads each byte of a log about once, however it is asked for."""
+
+import pytest
+
+from Harness import kafka
+from Harness.cluster import Cluster, read_bytes
+from Harness.stubs import broker, types
+
+PARTITIONS = 60
+RECORDS = 50
+BATCH = kafka.encode([kafka.Record(bytes(20_000))] * RECORDS)
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    """Has two batches in each partition, and has been restarted, so that it does not know where they are."""
+    data = tmp_path_factory.mktemp("read-once")
+    with Cluster(data) as cluster:
+        cluster.create_topic("t", PARTITIONS, **{"retention.ms": "-1"})
+        for number in range(PARTITIONS):
+            request = broker.ProduceRequest(topic="t", partition=number, batches=2 * BATCH)
+            cluster.broker().Produce(request, timeout=30, wait_for_ready=True)
+    with Cluster(data, environment={"NEWSWIRE_SCRUB_BYTES_PER_SECOND": "0"}) as cluster:
+        consume(cluster, form=types.RECORDS_FORM_BATCHES)
+        yield cluster
+
+
+def consume(cluster, **wishes):
+    request = broker.ConsumeRequest(partitions=[dict(topic="t", beginning=True)], until_end=True, **wishes)
+    answers = cluster.broker().Consume(request, timeout=60, wait_for_ready=True)
+    assert [answer.next_offset for answer in answers if answer.end] == [2 * RECORDS] * PARTITIONS
+
+
+def fetch(cluster, **wishes):
+    left = [dict(topic="t", partition=number) for number in range(PARTITIONS)]
+    while left:
+        parts = cluster.broker().Fetch(broker.FetchRequest(partitions=left, **wishes), timeout=30).partitions
+        assert not any(part.HasField("error") for part in parts)
+        left = [dict(topic="t", partition=p.partition, offset=p.next_offset) for p in parts if p.next_offset < 2 * RECORDS]
+
+
+@pytest.mark.parametrize("replay, form, max_bytes", [
+    (consume, types.RECORDS_FORM_BATCHES, 200_000),
+    (consume, types.RECORDS_FORM_STRUCTURED, 65_536),
+    (fetch, types.RECORDS_FORM_BATCHES, 0),
+    (fetch, types.RECORDS_FORM_STRUCTURED, 0),
+])
+def test_nothing_is_read_in_vain(cluster, replay, form, max_bytes):
+    before = read_bytes(cluster.pid("broker-1"))
+    replay(cluster, form=form, max_bytes=max_bytes)
+    assert 0.99 < (read_bytes(cluster.pid("broker-1")) - before) / (2 * PARTITIONS * len(BATCH)) < 1.05
