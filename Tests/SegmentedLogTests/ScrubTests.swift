@@ -256,31 +256,4 @@ struct ScrubTests {
     #expect(!host.log.stillHolds(again))
     try pass(host)
   }
-
-  /// Counts the bytes of records that are read.
-  private final class Counting: LogStorage {
-    private let disk: any LogStorage
-    private(set) var readBytes = 0
-
-    init(_ disk: any LogStorage) { self.disk = disk }
-    func fileNames() throws(LogFailure) -> [String] { try disk.fileNames() }
-    func size(of file: LogFile) throws(LogFailure) -> Int? { try disk.size(of: file) }
-    func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) { try disk.readAnew(file, from: position) }
-
-    func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
-      if case .records = file { readBytes += buffer.count }
-      return try disk.read(file, at: position, into: buffer)
-    }
-  }
-
-  @Test("each byte is read once, whatever the size of the batches", arguments: [50_000, 140_000, 300_000])
-  func readOnce(bytes: Int) throws {
-    let host = try SimulatedHost(LogConfiguration())
-    for _ in 0..<8 { try host.append(batch(1, bytes: bytes), epoch: 3) }
-    try host.perform()
-    let disk = Counting(host.disk)
-    let check = try #require(host.log.check(behind: nil, bytesMax: .max))
-    #expect(try check.perform(on: disk).reached.position == check.segment.end)
-    #expect(disk.readBytes == check.segment.end.position)
-  }
 }

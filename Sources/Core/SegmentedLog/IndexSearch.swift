@@ -17,7 +17,7 @@ struct IndexSearch<Storage: LogStorage> {
   /// Returns the closest indexed batch at or before the one that contains `offset`, or the start of the segment.
   mutating func start(for offset: Offset, scanner: inout SegmentScanner<Storage>) throws(LogFailure) -> LogPosition {
     let beginning = segment.start
-    let count = segment.offsetIndexBytes / IndexLayout.offsetEntryBytes
+    let count = (segment.offsetIndexBytes + segment.offsetPending.count) / IndexLayout.offsetEntryBytes
     let relative = offset - segment.base
     var low = 0
     var high = count
@@ -81,7 +81,7 @@ struct IndexSearch<Storage: LogStorage> {
 
   private mutating func timeEntriesCount(before timestamp: Timestamp) throws(LogFailure) -> Int {
     var low = 0
-    var high = segment.timeIndexBytes / IndexLayout.timeEntryBytes
+    var high = (segment.timeIndexBytes + segment.timePending.count) / IndexLayout.timeEntryBytes
     while low < high {
       let middle = low + (high - low) / 2
       guard let entry = try timeEntry(middle) else { break }
@@ -114,6 +114,10 @@ struct IndexSearch<Storage: LogStorage> {
 
   /// The bytes of an entry. A missing file has none, which is no reason to give up the records.
   private func bytes(ofEntry index: Int, in file: LogFile, count: Int) throws(LogFailure) -> [UInt8] {
+    let (written, pending) =
+      file == .timeIndex(segment.id)
+      ? (segment.timeIndexBytes, segment.timePending) : (segment.offsetIndexBytes, segment.offsetPending)
+    if index * count >= written { return Array(pending.dropFirst(index * count - written).prefix(count)) }
     do { return try storage.bytes(file, at: index * count, count: count) } catch {
       guard case .damaged = error else { throw error }
       return []

@@ -66,6 +66,20 @@ struct IndexBuilder: Hashable, Sendable {
     lastTimeEntry = newest.timestamp
   }
 
+  /// The pending entries of the batches before `end`.
+  func pending(below end: Offset) -> (offsets: [UInt8], times: [UInt8]) {
+    func entries(_ all: [UInt8], each size: Int, offsetAt field: Int) -> [UInt8] {
+      let count = all.withUnsafeBytes { bytes in
+        stride(from: field, to: all.count, by: size).count { bytes.bigEndian(Int32.self, at: $0) < end - base }
+      }
+      return Array(all.prefix(count * size))
+    }
+    return (
+      entries(offsetPending, each: IndexLayout.offsetEntryBytes, offsetAt: 0),
+      entries(timePending, each: IndexLayout.timeEntryBytes, offsetAt: 8)
+    )
+  }
+
   /// Removes and returns the pending entries, with their positions in the files.
   mutating func drain() -> (offsets: (position: Int, bytes: [UInt8]), times: (position: Int, bytes: [UInt8])) {
     defer {

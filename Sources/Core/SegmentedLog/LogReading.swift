@@ -74,7 +74,8 @@ extension SegmentedLog {
     }
     return .lookUp(
       BatchLookUp(
-        segment: extent(ofSegmentAt: index), offset: offset, limit: limit, bytesMax: bytesMax,
+        segment: start == nil ? searchExtent(ofSegmentAt: index) : extent(ofSegmentAt: index), offset: offset,
+        limit: limit, bytesMax: bytesMax,
         start: start.map { LogPosition(offset: $0.offset, segment: segment.id, position: $0.position) },
         epochs: epochs, version: version))
   }
@@ -103,6 +104,16 @@ extension SegmentedLog {
       timeIndexBytes: segment.timeIndexBytes - (isActive ? index.timePending.count : 0),
       areIndexesWritten: segment.base < checkpoint.end.segment.base
         || writtenEnd == end && checkpoint.number == checkpointsCount && !isSheddingEntries)
+  }
+
+  /// The same with the index entries in memory, which can stand for 200 batches and more. Not for a truncation, which
+  /// counts those in the files.
+  private func searchExtent(ofSegmentAt number: Int) -> SegmentExtent {
+    var extent = extent(ofSegmentAt: number)
+    if number == segments.count - 1 {
+      (extent.offsetPending, extent.timePending) = index.pending(below: extent.end.offset)
+    }
+    return extent
   }
 
   func segmentIndex(containing offset: Offset) -> Int {
@@ -143,7 +154,7 @@ extension SegmentedLog {
       guard let newest = segment.newest, newest.timestamp >= timestamp, segment.base < limit,
         segmentEnd.offset > logStartOffset
       else { return nil }
-      return extent(ofSegmentAt: index)
+      return searchExtent(ofSegmentAt: index)
     }
     guard !extents.isEmpty else { return nil }
     return TimeLookUp(segments: extents, timestamp: timestamp, from: logStartOffset, limit: limit)

@@ -41,6 +41,9 @@ public struct SegmentExtent: Hashable, Sendable {
   public let timeIndexBytes: Int
   /// False while the last index entries may still be on their way to the files.
   var areIndexesWritten = true
+  /// Index entries that follow those in the files, and are still in memory.
+  var offsetPending: [UInt8] = []
+  var timePending: [UInt8] = []
 
   /// Its first offset.
   public var base: Offset { id.base }
