@@ -56,8 +56,9 @@ def batch_sizes(cluster, topic):
     return sizes
 
 
-def test_each_caller_is_told_where_its_own_records_are(cluster, name):
-    cluster.create_topic(name, partitions=3)
+@pytest.mark.parametrize("codec, attributes", [("producer", 0), ("zstd", 4)])
+def test_each_caller_is_told_where_its_own_records_are(cluster, name, codec, attributes):
+    cluster.create_topic(name, partitions=3, **{"compression.type": codec})
 
     def request(n):
         headers = [types.Header(key="n", value=b"%d" % n)] * (n % 2)
@@ -73,6 +74,7 @@ def test_each_caller_is_told_where_its_own_records_are(cluster, name):
     found = by_place(cluster, name)
     assert len(found) == sum(len(request.records) for request in requests)
     assert len(batch_sizes(cluster, name)) < len(requests) / 2
+    assert {a.batches[22] for a in read_answers(cluster, name, types.RECORDS_FORM_BATCHES) if a.batches} == {attributes}
     for request, answer in zip(requests, answers, strict=True):
         (part,) = answer.partitions
         assert (answer.correlation_id, answer.topic, part.record_count) == (request.correlation_id, name, len(request.records))
@@ -84,8 +86,9 @@ def test_each_caller_is_told_where_its_own_records_are(cluster, name):
             assert found[part.partition, offset] == written
 
 
-def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name):
-    cluster.create_topic(name, **{"max.message.bytes": "2000"})
+@pytest.mark.parametrize("codec", ["producer", "gzip", "snappy"])
+def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name, codec):
+    cluster.create_topic(name, **{"max.message.bytes": "2000", "compression.type": codec})
     done = cluster.run("bench", "calls", "--call", "produce", "--topic", name, "--records", "3000", "--warm-up", "0")
     assert done.returncode == 0, done.stderr
     sizes = batch_sizes(cluster, name)

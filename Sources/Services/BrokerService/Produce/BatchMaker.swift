@@ -53,7 +53,7 @@ struct BatchMaker {
         field: "records")
     }
     let size = record.sizeMax
-    if !writer.isEmpty, writer.sizeInBytes + slackBytes + size > fullBytes { try finish() }
+    if !writer.isEmpty, writer.sizeInBytes + slackBytes + size > configuration.plainBatchBytesMax { try finish() }
     let hasOwnTime = record.timestampMs != 0
     if writer.isEmpty { (beginsWithOwnTime, slackBytes) = (hasOwnTime, 0) }
     let endMax = writer.sizeInBytes + size
@@ -67,12 +67,6 @@ struct BatchMaker {
       throw ProducePlan.tooLarge(
         "record \(index) of the request takes \(writer.sizeInBytes) bytes as a batch", configuration)
     }
-  }
-
-  /// The size at which a batch is closed. Records that cannot be compressed grow a little when it is tried.
-  private var fullBytes: Int {
-    let most = configuration.messageBytesMax
-    return configuration.codec == .none ? most : most - most / 64 - 64
   }
 
   /// The memory of the current batch. Begins a new batch if there is none.
@@ -116,6 +110,11 @@ struct BatchMaker {
     headers.append(writer.finish(batch, codec: configuration.codec, sizeInBytes: count, producer: producer))
     batches.append(ByteSlice(storage, offset: offset, count: count))
   }
+}
+
+extension TopicConfiguration {
+  /// The size at which a batch is closed. Records that cannot be compressed grow a little when it is tried.
+  var plainBatchBytesMax: Int { codec == .none ? messageBytesMax : messageBytesMax - messageBytesMax / 64 - 64 }
 }
 
 extension RecordBatchWriter {

@@ -1,4 +1,5 @@
 internal import Bytes
+internal import Compression
 internal import Messages
 internal import Model
 internal import Observability
@@ -83,16 +84,29 @@ final class SharedBatch {
 
   /// Hands the batch to its partition.
   func append() {
-    let count = writer.sizeInBytes
-    let (storage, offset) = lane.produceSpares.sharedBatchMemory.room(for: count)
-    let header = bytes.withUnsafeMutableBytes { memory in
-      defer { (storage.base + offset).copyMemory(from: memory.baseAddress!, byteCount: count) }
-      return writer.finish(memory)
+    var header = bytes.withUnsafeMutableBytes { writer.finish($0) }
+    var batch = bytes
+    if terms.topic.configuration.codec != .none {
+      do { (batch, header) = try compressed() } catch {
+        return appended(0, .failure(Refusal(.internal, "cannot build a batch from the records: \(error)")))
+      }
     }
+    let count = header.sizeInBytes
+    let (storage, offset) = lane.produceSpares.sharedBatchMemory.room(for: count)
+    (storage.base + offset).copyMemory(from: batch, byteCount: count)
     let write = BatchesToAppend(
       batches: .one(ByteSlice(storage, offset: offset, count: count)), headers: .one(header), acks: terms.acks,
       leaderEpoch: nil)
     terms.calls.lanes.append(write, to: place, from: lane, for: self)
+  }
+
+  /// The finished batch in the topic's codec.
+  private func compressed() throws -> ([UInt8], RecordBatchHeader) {
+    let batch = try bytes.withUnsafeBytes {
+      try RecordBatchView(startOf: $0).recompressed(
+        by: terms.topic.configuration.codec, decompressor: nil, compressor: compressRecords)
+    }
+    return (batch, try batch.withUnsafeBytes { try RecordBatchHeader(decoding: $0) })
   }
 
   // MARK: Answering
@@ -173,5 +187,5 @@ extension SharedBatch: AppendCaller, AwaitedProduce {
 
 extension CalledTopic {
   /// The maximum size of the records in a shared batch. It is small enough to be kept in memory for readers.
-  var sharedBytesMax: Int { min(16 << 10, configuration.messageBytesMax) - RecordBatchHeader.byteCount }
+  var sharedBytesMax: Int { min(16 << 10, configuration.plainBatchBytesMax) - RecordBatchHeader.byteCount }
 }

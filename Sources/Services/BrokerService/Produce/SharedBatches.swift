@@ -32,7 +32,7 @@ final class SharedBatches: DeferredWork {
     _ request: NewswireV1.ProduceRequest, _ call: SharedBatch.Call, _ calls: BrokerCalls, on lane: BrokerLane
   ) -> Bool {
     guard request.isPlain, !lane.isStopping, let acks = Acks(request.acks),
-      let topic = try? lane.topic(called: request.topic, id: request.topicID), topic.sharesBatches
+      let topic = try? lane.topic(called: request.topic, id: request.topicID), !topic.isInternal
     else { return false }
     if gathered.isEmpty { now = wallClock() }
     guard let bytes = size(of: request.records, in: topic), let partition = partition(of: request, topic, lane),
@@ -94,8 +94,4 @@ extension NewswireV1.ProduceRequest {
     !records.isEmpty && batches.count == 0 && producer == nil && leaderEpoch == nil && writerEpoch == nil
       && timeout == nil && transactionalID.isEmpty
   }
-}
-
-extension CalledTopic {
-  fileprivate var sharesBatches: Bool { !isInternal && configuration.codec == .none }
 }

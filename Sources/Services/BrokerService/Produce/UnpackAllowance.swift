@@ -47,7 +47,12 @@ final class UnpackAllowance {
     _ codec: CompressionCodec, _ packed: UnsafeRawBufferPointer, _ limit: Int
   ) throws(RecordBatchError) -> [UInt8] {
     let left = bytes == 0 ? max(bytesMax, batchBytesMax) : bytesMax - bytes
-    let allowed = min(limit, batchBytesMax, max(left, 0))
+    let allowed = min(limit, batchBytesMax, left)
+    // A codec may decode a whole block before it finds that there is no room.
+    if left <= 0 {
+      isUsedUp = true
+      throw .decompressionFailed("the batches before it have given \(bytes) bytes")
+    }
     do throws(CompressionError) {
       let opened = try codec.decompress(packed, limit: allowed)
       bytes += opened.count
