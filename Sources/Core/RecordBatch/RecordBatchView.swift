@@ -1,4 +1,4 @@
-public import Model
+internal import Model
 
 /// Decompresses a records block. Takes the codec, the compressed bytes and the maximum size of the result.
 ///
@@ -137,14 +137,6 @@ public struct RecordBatchSequence {
     guard position < bytes.count else { return nil }
     let batch = try RecordBatchView(startOf: bytes.part(position..<bytes.count))
     position += batch.bytes.count
-    return batch
-  }
-
-  /// Returns the next batch if it is whole, has the right checksum and begins at `offset`, which no checksum covers.
-  public mutating func nextIntact(at offset: Offset) -> RecordBatchView? {
-    guard let batch = try? next(), batch.header.baseOffset == offset, (try? batch.validateChecksum()) != nil else {
-      return nil
-    }
     return batch
   }
 

@@ -4,7 +4,6 @@ internal import Messages
 internal import Model
 internal import Node
 internal import Partition
-internal import RecordBatch
 internal import Runtime
 internal import SegmentedLog
 
@@ -124,33 +123,19 @@ private struct RunningSum: Sendable {
 
   mutating func reached(_ offset: Offset) { end = offset }
 
-  /// The checksum extended by the valid batches of `piece`. Blocks.
+  /// The checksum extended by the batches of `piece`, which their lookup has verified. Blocks.
   func adding(_ piece: LogRead) -> RunningSum {
     var sum = self
     do throws(LogFailure) {
       let contents = try piece.batches.contents()
       if sum.start == nil { sum.start = piece.baseOffset }
-      try contents.withUnsafeBytes { bytes in Result { () throws(LogFailure) in try sum.add(bytes, of: piece) } }.get()
+      contents.withUnsafeBytes { sum.checksum.update($0) }
+      sum.bytes += contents.count
+      sum.end = piece.nextOffset
     } catch {
       sum.failure = error
     }
     return sum
-  }
-
-  private mutating func add(_ bytes: UnsafeRawBufferPointer, of piece: LogRead) throws(LogFailure) {
-    var batches = RecordBatchSequence(bytes)
-    end = piece.baseOffset
-    while batches.position < bytes.count {
-      let position = batches.position
-      guard let batch = batches.nextIntact(at: end) else {
-        throw .damaged(
-          file: LogFile.records(piece.next.position.segment).name, position: piece.position + position,
-          finding: "the checksum of the batch at offset \(end) is wrong")
-      }
-      checksum.update(batch.bytes)
-      self.bytes += batch.bytes.count
-      end = batch.header.nextOffset
-    }
   }
 
   func message(_ refusal: Refusal?) -> NewswireV1.LogChecksum {
