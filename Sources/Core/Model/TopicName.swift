@@ -27,7 +27,7 @@ public struct TopicName: Hashable, Comparable, Sendable, CustomStringConvertible
 
   /// Orders by UTF-8 bytes.
   public static func < (lhs: TopicName, rhs: TopicName) -> Bool {
-    lhs.description.utf8.lexicographicallyPrecedes(rhs.description.utf8)
+    lhs.description.compareBytes(with: rhs.description) < 0
   }
 }
 

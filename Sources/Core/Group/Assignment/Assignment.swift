@@ -24,9 +24,8 @@ struct AssignmentProblem {
         id: id, order: member.metadata.instanceID?.description ?? id.description, rack: member.metadata.rack,
         topics: Set(member.metadata.subscription.compactMap { known[$0]?.id }), previous: member.target)
     }.sorted { lhs, rhs in
-      guard lhs.order.utf8.elementsEqual(rhs.order.utf8) else {
-        return lhs.order.utf8.lexicographicallyPrecedes(rhs.order.utf8)
-      }
+      let order = lhs.order.compareBytes(with: rhs.order)
+      guard order == 0 else { return order < 0 }
       return lhs.id < rhs.id
     }
     let names = Set(members.values.flatMap(\.metadata.subscription))

@@ -14,8 +14,11 @@ extension ActiveShard {
     }
     supersede(key, by: token)
     renewSession(of: key)
+    // A member that only moves on to the group's epoch, as all do after a rebalance, changes nothing for the others.
+    let isRevoking = table.groups[key.group]?.members[key.member]?.assignment.pendingRevocation.isEmpty == false
+    let concernsOthers = !records.isEmpty || isRevoking
     reconcile(key, owned: heartbeat.step == .join ? [] : heartbeat.owned)
-    settleHeld(heartbeat.group, except: key.member)
+    if concernsOthers { settleHeld(heartbeat.group, except: key.member) }
 
     let reply = standing(of: key)
     if heartbeat.wait > .zero, sessions[key]?.told == reply, reply.epoch.map({ heartbeat.step == .stay($0) }) == true {
@@ -130,8 +133,8 @@ extension ActiveShard {
   /// Returns the member that sent the heartbeat.
   private func checkKnown(_ heartbeat: GroupHeartbeat) throws(Refusal) -> Member {
     let group = table.groups[heartbeat.group]
-    if let instance = heartbeat.instanceID, let holder = group?.member(instance: instance),
-      holder != heartbeat.member
+    if let instance = heartbeat.instanceID, group?.members[heartbeat.member] == nil,
+      group?.member(instance: instance) != nil
     {
       throw fencedInstance(heartbeat)
     }

@@ -5,16 +5,15 @@ public protocol ClientChosenName: Hashable, Comparable, Sendable, CustomStringCo
 
 extension ClientChosenName {
   /// True if the bytes are the same.
-  public static func == (lhs: Self, rhs: Self) -> Bool { lhs.description.utf8.elementsEqual(rhs.description.utf8) }
+  public static func == (lhs: Self, rhs: Self) -> Bool { lhs.description.compareBytes(with: rhs.description) == 0 }
 
   /// Orders by bytes.
-  public static func < (lhs: Self, rhs: Self) -> Bool {
-    lhs.description.utf8.lexicographicallyPrecedes(rhs.description.utf8)
-  }
+  public static func < (lhs: Self, rhs: Self) -> Bool { lhs.description.compareBytes(with: rhs.description) < 0 }
 
   /// Hashes the bytes.
   public func hash(into hasher: inout Hasher) {
-    for byte in description.utf8 { hasher.combine(byte) }
+    var text = description
+    text.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
     hasher.combine(UInt8(0xff))
   }
 

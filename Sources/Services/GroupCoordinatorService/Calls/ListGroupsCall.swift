@@ -40,7 +40,7 @@ extension GroupCalls {
   }
 
   private func page(_ groups: [API.GroupListing], _ limit: Int) -> API.ListGroupsResponse {
-    let groups = groups.sorted { $0.group.utf8.lexicographicallyPrecedes($1.group.utf8) }
+    let groups = groups.sorted { $0.group.compareBytes(with: $1.group) < 0 }
     let page = groups.prefix(limit)
     return API.ListGroupsResponse(
       groups: Array(page), nextPageToken: groups.count > limit ? page.last?.group ?? "" : "")
