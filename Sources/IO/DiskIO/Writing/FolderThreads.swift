@@ -32,7 +32,7 @@ final class FolderThreads: Sendable {
     private let backlog: DiskBacklog
     /// Logs with unsynced batches that nobody is waiting for, to be synced together.
     var unsynced: [PartitionLog] = []
-    /// A moving average of the time that the thread's syncs take.
+    /// A moving average of the time that it takes to sync logs' own files. The journal is much faster.
     var syncTime = Duration.zero
     /// Tracks readers of data that is not in memory.
     var coldReads = ColdReads()

@@ -1,6 +1,4 @@
 internal import Bytes
-internal import Model
-internal import Runtime
 internal import SegmentedLog
 
 /// Writes and syncs the handovers that have collected for a disk folder. Belongs to its writing thread.
@@ -20,9 +18,7 @@ final class GroupCommit {
   func commit(_ group: [Handover]) -> (removed: [FileReference], haveAllFailed: Bool) {
     write(group)
     tellWritten(group)
-    let began = writers.contains(where: \.wantsSync) ? monotonicNow() : nil
-    sync.finish(writers, by: memory)
-    if let began { unsent.append(.synced(monotonicNow() - began)) }
+    if let time = sync.finish(writers, by: memory) { unsent.append(.synced(time)) }
     for writer in writers { writer.endGroup() }
     runs.endGroup()
     let removed = writers.flatMap { $0.takeRemoved() }

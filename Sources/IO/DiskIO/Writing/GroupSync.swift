@@ -57,14 +57,13 @@ final class GroupSync {
   }
 
   /// Performs the writers' pending syncs. Small amounts go through the journal, using `memory` as its buffer.
-  func finish(_ writers: [LogWriter], by memory: AlignedMemory) {
-    if let journal, let outcome = append(writers, to: journal, by: memory) {
-      for writer in writers {
-        if let file = writer.finishSync(journaled: outcome) { journal.writeBack(file, of: writer.files) }
-      }
-    } else {
-      finish(writers)
+  /// Returns how long it has taken to sync the logs' own files, if that was done.
+  func finish(_ writers: [LogWriter], by memory: AlignedMemory) -> Duration? {
+    guard let journal, let outcome = append(writers, to: journal, by: memory) else { return finish(writers) }
+    for writer in writers {
+      if let file = writer.finishSync(journaled: outcome) { journal.writeBack(file, of: writer.files) }
     }
+    return nil
   }
 
   private func append(
@@ -79,15 +78,17 @@ final class GroupSync {
   }
 
   /// Syncs the logs' own files.
-  private func finish(_ writers: [LogWriter]) {
+  private func finish(_ writers: [LogWriter]) -> Duration? {
     let count = writers.count { $0.wantsSync }
-    guard count > 0 else { return }
+    guard count > 0 else { return nil }
     let began = monotonicNow()
     let isTogether = folder != nil && choice.isTogether(count)
     let whole: Result<Void, LogFailure>? = isTogether ? syncWhole() : nil
     if !isTogether, count > 1 { for writer in writers { writer.beginSync() } }
     for writer in writers { writer.finishSync(whole) }
-    choice.took(monotonicNow() - began, files: count, together: isTogether)
+    let time = monotonicNow() - began
+    choice.took(time, files: count, together: isTogether)
+    return time
   }
 
   /// Takes the writers past all of their stops, to the end of their operations.

@@ -27,7 +27,7 @@ final class DiskReports: Sendable {
   enum Report {
     case written(Handover)
     case finished(Handover)
-    /// How long the sync took.
+    /// How long a sync of the logs' own files took.
     case synced(Duration)
   }
 
