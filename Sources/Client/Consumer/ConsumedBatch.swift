@@ -34,12 +34,17 @@ public struct ConsumedBatch: Sendable {
     while let record = try cursor.next() { try body(record) }
   }
 
+  /// A copy of one of this batch's records, to keep it or to pass it to ``GroupConsumer/commit(through:)``.
+  public func copy(of record: borrowing LentRecord) -> ConsumedRecord {
+    ConsumedRecord(record, partition, progress, leaderEpoch)
+  }
+
   /// Copies of all records.
   public var records: [ConsumedRecord] {
     get throws {
       var cursor = RecordCursor(self)
       var records: [ConsumedRecord] = []
-      while let record = try cursor.next() { records.append(ConsumedRecord(record, partition, progress, leaderEpoch)) }
+      while let record = try cursor.next() { records.append(copy(of: record)) }
       return records
     }
   }

@@ -102,7 +102,10 @@ final class RecordQueue: Sendable {
         if batch.partition == partition { batch.skip(before: offset, leaderEpoch: leaderEpoch) }
       }
       if state.inHands != nil { trim(&state.inHands!) }
-      state.batches.update(trim)
+      // Of those in the queue, only one that was put back has been delivered.
+      guard var first = state.batches.popFirst() else { return }
+      trim(&first)
+      state.batches.prepend(first)
     }
   }
 

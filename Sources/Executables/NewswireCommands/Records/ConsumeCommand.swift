@@ -101,11 +101,9 @@ enum ConsumeCommand {
     let watch =
       try await arguments.contains(untilEnd)
       ? GroupEndWatch(client, group: name, topic: topic, startsAtEnd: options.resetPolicy == .latest) : nil
-    let reading = Task { [isLimited = arguments[maxRecords] != nil] () -> ConsumedRecord? in
-      // Only reading record by record allows an exact commit of the last record wanted.
-      if isLimited { return try await output.drain(member.records) }
-      try await output.drain(member.batches)
-      return nil
+    let reading = Task {
+      // In a task of its own, which an interruption does not cancel.
+      try await output.drain(member.batches) { last in try await Task { try await member.commit(through: last) }.value }
     }
     // Reading ends before the member leaves, so that all that a slow pipe has taken is committed.
     interruption.onInterruption { reading.cancel() }
@@ -118,7 +116,7 @@ enum ConsumeCommand {
     defer { watching?.cancel() }
     do {
       do {
-        if let last = try await reading.value { try await member.commit(through: last) }
+        try await reading.value
       } catch is CancellationError {
         if !interruption.isInterrupted { try await watching?.value }
       }

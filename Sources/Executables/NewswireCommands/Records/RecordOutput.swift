@@ -24,67 +24,40 @@ final class RecordOutput: Sendable {
   /// The offset after the last record written, by partition.
   var positions: [TopicPartition: Int64] { state.withLock { $0.positions } }
 
-  /// Writes the records of all batches, up to the maximum.
-  func drain(_ batches: ConsumedBatches) async throws {
+  /// Writes the records of all batches, up to the maximum. If that is reached, calls `reached` with the last record,
+  /// whose batch does not count as processed.
+  func drain(_ batches: ConsumedBatches, reached: (ConsumedRecord) async throws -> Void = { _ in }) async throws {
     for try await batch in batches {
-      guard try write(batch) else { return }
+      if let last = try write(batch) { return try await reached(last) }
     }
-  }
-
-  /// Writes all records, up to the maximum. Returns the last one if the maximum was reached or the task cancelled.
-  func drain(_ records: ConsumedRecords) async throws -> ConsumedRecord? {
-    for try await record in records {
-      let isLast = try write(record)
-      if isLast || Task.isCancelled { return record }
-    }
-    return nil
   }
 
   /// Removes the progress line.
   func finish() { state.withLock { $0.progress.clear() } }
 
-  private struct Enough: Error {}
+  private struct Enough: Error { let last: ConsumedRecord }
 
-  /// Returns false if no more records are wanted.
-  private func write(_ batch: ConsumedBatch) throws -> Bool {
+  /// Returns the last record that is wanted, if it is in this batch.
+  private func write(_ batch: ConsumedBatch) throws -> ConsumedRecord? {
     try state.withLock { state in
       do {
         try batch.forEachRecord { record in
-          guard state.records < recordsMax else { throw Enough() }
           state.records += 1
           state.text.add(
             batch.partition, offset: record.offset, timestamp: record.timestamp, key: record.key, value: record.value,
             headers: record.headers)
+          guard state.records < recordsMax else { throw Enough(last: batch.copy(of: record)) }
           // A compressed batch can stand for gigabytes.
           if state.text.bytes.count >= 1 << 20 { try flush(&state) }
         }
-      } catch is Enough {}
-      try flush(&state)
-      state.positions[batch.partition] = batch.nextOffset
-      return state.records < recordsMax
-    }
-  }
-
-  /// Returns true if this was the last record wanted.
-  private func write(_ record: ConsumedRecord) throws -> Bool {
-    try state.withLock { state in
-      state.records += 1
-      let partition = TopicPartition(record.topic, record.partition)
-      lend(record.key) { key in
-        lend(record.value) { value in
-          state.text.add(
-            partition, offset: record.offset, timestamp: record.timestamp, key: key, value: value,
-            headers: record.headers)
-        }
+      } catch let enough as Enough {
+        try flush(&state)
+        return enough.last
       }
       try flush(&state)
-      state.positions[partition] = record.offset + 1
-      return state.records >= recordsMax
+      state.positions[batch.partition] = batch.nextOffset
+      return nil
     }
-  }
-
-  private func lend(_ bytes: [UInt8]?, _ body: (UnsafeRawBufferPointer?) -> Void) {
-    if let bytes { bytes.withUnsafeBytes { body($0) } } else { body(nil) }
   }
 
   private func flush(_ state: inout State) throws {
