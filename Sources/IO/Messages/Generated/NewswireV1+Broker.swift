@@ -29,8 +29,8 @@ extension NewswireV1 {
   /// are in the log, the retry writes the others. It must use the same batches, or it gets INVALID_REQUEST.
   ///
   /// A request whose sequence number is too high waits up to a second for the missing ones, which may arrive by another
-  /// route. It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the missing records, start the next epoch at
-  /// sequence number 0. This fences the previous epoch (FENCED_PRODUCER_EPOCH).
+  /// route (RESOURCE_EXHAUSTED if 64 wait). It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the missing
+  /// records, start the next epoch at sequence number 0. This fences the previous epoch (FENCED_PRODUCER_EPOCH).
   ///
   /// A partition forgets a producer that has not written to it for `producers.expire-after` (a broker setting, one day by
   /// default) and then refuses it with UNKNOWN_PRODUCER_ID. Such a producer also continues in the next epoch. A new
