@@ -51,16 +51,6 @@ struct JSONTests {
     #expect(throws: JSONError.self) { try ([0x22, 0xff, 0x22] as [UInt8]).withUnsafeBytes { try JSON($0) } }
   }
 
-  @Test("base64 is read with padding and without; anything else is none")
-  func base64() {
-    for bytes in [[], [0], [1, 2], [255, 254, 253], Array(0...255)] as [[UInt8]] {
-      let text = bytes.withUnsafeBytes { NewswireCommands.base64($0) }
-      #expect(NewswireCommands.bytes(base64: text) == bytes)
-      #expect(NewswireCommands.bytes(base64: String(text.prefix { $0 != "=" })) == bytes)
-    }
-    for text in ["A", "AAAAA", "A=AA", "AA==A", "A-_A", "é"] { #expect(NewswireCommands.bytes(base64: text) == nil) }
-  }
-
   private func record(_ text: String) throws -> ProducerRecord {
     let lines = LineRecords(topic: "t", partition: nil, format: .json, keySeparator: nil, headers: [Header("all", "1")])
     return try lines.record(json: try read(text))

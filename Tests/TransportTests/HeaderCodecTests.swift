@@ -92,19 +92,22 @@ struct HeaderCodecTests {
     #expect(PercentEncoding.decode(Array(text.utf8)) == text)
   }
 
-  @Test("base64 is written without padding and read with and without")
+  @Test("base64 is written and read with and without padding")
   func base64() {
     for count in 0...9 {
       let bytes = (0..<count).map { UInt8(truncatingIfNeeded: 250 + $0 * 7) }
       let text = Base64.encode(bytes)
       #expect(!text.contains("="))
       #expect(decode(text) == bytes)
-      #expect(decode(text + String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)) == bytes)
+      let padded = text + String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
+      #expect(decode(padded) == bytes && Base64.encode(bytes, isPadded: true) == padded)
     }
     #expect(Base64.encode([0xab, 0xab, 0xab]) == "q6ur")
   }
 
-  @Test("what is not base64 is refused", arguments: ["a", "ab=", "ab===", "a b=", "ab-_", "=", "====", "abcde"])
+  @Test(
+    "what is not base64 is refused",
+    arguments: ["a", "ab=", "ab===", "a b=", "ab-_", "=", "====", "abcde", "A=AA", "AA==A", "é"])
   func wrongBase64(text: String) {
     #expect(decode(text) == nil)
   }

@@ -1,6 +1,8 @@
 import Bytes
 import NewswireClient
 
+import enum Model.Base64
+
 @testable import NewswireCommands
 
 private let lines = LineRecords(
@@ -45,8 +47,8 @@ private func checkRecord(_ bytes: UnsafeRawBufferPointer) {
 }
 
 private func checkBase64(_ rest: UnsafeRawBufferPointer) {
-  guard NewswireCommands.bytes(base64: base64(rest)) == Array(rest) else { fatalError("base64 loses \(Array(rest))") }
-  _ = NewswireCommands.bytes(base64: String(decoding: rest, as: UTF8.self))
+  let text = Array(Base64.encode(Array(rest), isPadded: true).utf8)
+  guard text.withUnsafeBytes(Base64.decode) == Array(rest) else { fatalError("base64 loses \(Array(rest))") }
 }
 
 private func checkText(_ rest: UnsafeRawBufferPointer) {

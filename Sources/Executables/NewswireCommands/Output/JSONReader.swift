@@ -139,7 +139,7 @@ private struct JSONReader {
     while true {
       let start = place
       while let byte = next, byte != UInt8(ascii: "\""), byte != UInt8(ascii: "\\"), byte >= 0x20 { place += 1 }
-      bytes += text[start..<place]
+      bytes += UnsafeRawBufferPointer(rebasing: text[start..<place])
       switch next {
       case UInt8(ascii: "\"")?:
         place += 1
@@ -147,14 +147,14 @@ private struct JSONReader {
         return string
       case UInt8(ascii: "\\")?:
         place += 1
-        bytes += String(try readEscape()).utf8
+        UTF8.encode(try readEscape()) { bytes.append($0) }
       case nil: throw error("the text ends inside a string")
       default: throw error("control character in a string; write it as \\u00…")
       }
     }
   }
 
-  private mutating func readEscape() throws(JSONError) -> Character {
+  private mutating func readEscape() throws(JSONError) -> Unicode.Scalar {
     guard let byte = next else { throw error("the text ends inside a string") }
     place += 1
     switch byte {
@@ -166,7 +166,7 @@ private struct JSONReader {
     case UInt8(ascii: "n"): return "\n"
     case UInt8(ascii: "r"): return "\r"
     case UInt8(ascii: "t"): return "\t"
-    case UInt8(ascii: "u"): return Character(try readScalar())
+    case UInt8(ascii: "u"): return try readScalar()
     default:
       place -= 1
       throw error("not a JSON escape")

@@ -1,5 +1,7 @@
 internal import NewswireClient
 
+internal import enum Model.Base64
+
 /// Converts lines to records and passes them to a producer.
 struct LineRecords {
   let topic: String
@@ -69,7 +71,7 @@ struct LineRecords {
     case (nil, nil), (.null, nil), (nil, .null): return nil
     case (.string(let text), nil): return Array(text.utf8)
     case (nil, .string(let text)):
-      guard let bytes = NewswireCommands.bytes(base64: text) else {
+      guard let bytes = Array(text.utf8).withUnsafeBytes(Base64.decode) else {
         throw Problem(text: "\(name)_base64 is not base64")
       }
       return bytes

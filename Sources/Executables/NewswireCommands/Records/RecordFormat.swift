@@ -1,5 +1,7 @@
 internal import NewswireClient
 
+internal import enum Model.Base64
+
 /// The text format of records.
 enum RecordFormat: String, CaseIterable, Sendable {
   /// The value and a newline, optionally with the key before it.
@@ -74,7 +76,7 @@ struct RecordText {
     if let text = String(validating: content, as: UTF8.self) {
       add("\":", quoting: text)
     } else {
-      add("_base64\":\"\(base64(content))\"")
+      add("_base64\":\"\(Base64.encode(Array(content), isPadded: true))\"")
     }
   }
 }
