@@ -7,6 +7,9 @@ internal import RecordBatch
 /// log's end. At the end of the segment, its indexes and all of its batches are checked against the manifest's
 /// checksums.
 public struct SegmentCheck: Hashable, Sendable {
+  /// How much is read at a time. Little, because this goes on in a broker that is otherwise at rest.
+  public static let readBytes = 128 << 10
+
   /// The segment, up to what was durable when the check was created.
   public let segment: SegmentExtent
   /// The position to start from.
@@ -51,9 +54,8 @@ public struct SegmentCheck: Hashable, Sendable {
 
   /// Performs the check. Throws `damaged` at the first corrupt batch.
   public func perform(on storage: some LogStorage) throws(LogFailure) -> Outcome {
-    // A small window, because this goes on in a broker that is otherwise at rest.
     var scanner = SegmentScanner(
-      storage: storage, segment: segment.id, end: segment.end.position, windowBytes: 128 << 10)
+      storage: storage, segment: segment.id, end: segment.end.position, windowBytes: Self.readBytes)
     var place = start.position
     var sum = start.records
     while true {
@@ -111,7 +113,7 @@ public struct SegmentCheck: Hashable, Sendable {
     var sum: UInt32 = 0
     var position = 0
     while position < count {
-      let bytes = try storage.bytes(file, at: position, count: min(256 << 10, count - position))
+      let bytes = try storage.bytes(file, at: position, count: min(Self.readBytes, count - position))
       guard !bytes.isEmpty else { return nil }
       sum = bytes.withUnsafeBytes { CRC32C.checksum(of: $0, continuing: sum) }
       position += bytes.count

@@ -7,12 +7,17 @@ internal import SegmentedLog
 /// and on a virtual machine, which gets its memory from the host page by page, takes more time than everything else.
 final class AlignedMemory {
   /// The size of the buffer.
-  let byteCount = 1 << 20
+  let byteCount: Int
   private static let blockBytes = 4096
   /// Direct I/O is not worth it for fewer bytes.
   private static let bytesMin = 64 << 10
   /// Allocated on first use.
   private var memory: UnsafeMutableRawBufferPointer?
+
+  init() { byteCount = 1 << 20 }
+
+  /// Just enough to read `count` bytes, a number of whole blocks, from any position.
+  init(forReading count: Int) { byteCount = count + Self.blockBytes }
 
   deinit { memory?.deallocate() }
 

@@ -366,7 +366,7 @@ extension PartitionLog {
     _ check: SegmentCheck, completion: @escaping (Result<SegmentCheck.Outcome, LogFailure>) -> Void
   ) {
     look { (files) throws(LogFailure) in
-      try check.perform(on: DiskReading(files: files, memory: AlignedMemory()))
+      try check.perform(on: DiskReading(files: files, memory: AlignedMemory(forReading: SegmentCheck.readBytes)))
     } completion: { [weak self] result in
       if case .success(let outcome) = result {
         guard outcome.indexes != .fine else { return completion(result) }
@@ -388,7 +388,7 @@ extension PartitionLog {
       // Each new manifest is another file, so an open one may be outdated.
       files.forget(.manifest)
       defer { for file in [LogFile.manifest, .epochs] { files.forget(file) } }
-      let reading = DiskReading(files: files, memory: AlignedMemory())
+      let reading = DiskReading(files: files, memory: AlignedMemory(forReading: SegmentCheck.readBytes))
       if try check.perform(on: reading) { return true }
       // A checkpoint may have replaced the file between two steps.
       files.forget(.manifest)
