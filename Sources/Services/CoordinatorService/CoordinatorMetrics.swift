@@ -18,7 +18,7 @@ enum CoordinatorMetrics {
     metrics.observe(
       GaugeDescription(
         "newswire_coordinator_partitions_under_replicated", "Partitions that have replicas out of sync."),
-      read: { Double(view.image.partitions { $0.isr.count < $0.replicas.count - $0.adding.count }.count) })
+      read: { Double(view.image.partitions { $0.isr.count < $0.replicationFactor }.count) })
     metrics.observe(
       GaugeDescription("newswire_coordinator_group_coordinators", "Group coordinators that are alive."),
       read: { Double(view.image.groupCoordinators.count(where: \.isLive)) })

@@ -66,7 +66,7 @@ extension Draft {
     let living = living(state, ends)
     let fullest = living.compactMap { ends[$0] }.max()
     let best = living.filter { ends[$0] == fullest }
-    let withRoom = best.first { image.broker($0)?.availability(of: state.folder(on: $0)) == .active }
+    let withRoom = best.first { !isLost($0, state) }
     guard let winner = withRoom ?? best.first ?? beginner(of: state) else {
       throw Refusal(
         .leaderNotAvailable, "no replica of \(name(place)) is alive: its brokers are \(state.replicas.map(\.broker))")

@@ -110,7 +110,7 @@ extension Draft {
   }
 
   /// True if the broker or its folder cannot take the replica at the moment.
-  private func isLost(_ id: BrokerID, _ state: PartitionState) -> Bool {
+  func isLost(_ id: BrokerID, _ state: PartitionState) -> Bool {
     image.broker(id)?.availability(of: state.folder(on: id)) != .active
   }
 
