@@ -1,4 +1,4 @@
-"""A replay reads each byte of a log about once, however it is asked for."""
+"""A replay of uncompressed batches reads each byte about once, unless a `Fetch` has to divide them."""
 
 import pytest
 

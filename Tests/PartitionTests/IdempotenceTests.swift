@@ -188,8 +188,9 @@ struct IdempotenceTests {
           logStartOffset: .zero)))
     _ = bench.sync()
     _ = bench.lead(6, isr: [1], replicas: 3)
-    let repeated = try #require(try bench.produce(1, [try batch(0, 2)]).answers.first)
-    #expect(repeated.baseOffset == Offset(0) && repeated.leaderEpoch == LeaderEpoch(5))
+    let repeated = try bench.produce(1, [try batch(0, 2)]).answers
+    #expect(repeated.map(\.baseOffset) == [Offset(0)])
+    #expect(repeated.map(\.leaderEpoch) == [LeaderEpoch(5)])
     #expect(try bench.produce(2, [try batch(2)]).appends.map(\.baseOffset) == [Offset(2)])
   }
 }

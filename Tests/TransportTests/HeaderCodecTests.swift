@@ -94,8 +94,9 @@ struct HeaderCodecTests {
 
   @Test("base64 is written and read with and without padding")
   func base64() {
-    for count in 0...9 {
-      let bytes = (0..<count).map { UInt8(truncatingIfNeeded: 250 + $0 * 7) }
+    let short = (0...9).map { count in (0..<count).map { UInt8(truncatingIfNeeded: 250 + $0 * 7) } }
+    let others: [[UInt8]] = [[0], [1, 2], [255, 254, 253], Array(0...255)]
+    for bytes in short + others {
       let text = Base64.encode(bytes)
       #expect(!text.contains("="))
       #expect(decode(text) == bytes)
