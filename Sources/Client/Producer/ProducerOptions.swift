@@ -63,6 +63,7 @@ public struct ProducerOptions: Sendable {
   public var recordBytesMax = 1 << 20
   /// The memory for unacknowledged records, in bytes. When it is full, callers wait. Small batches that are copied
   /// into one request can take more for as long as it is in flight, and so can one record that is larger than a batch.
+  /// Memory is taken as needed, and freed when it has not been used for five to ten seconds.
   public var bufferBytes = 64 << 20
   /// The maximum number of requests in flight to one broker. Each partition has at most five of them, or one if records
   /// are not numbered, so that order is kept. Partitions with nothing in flight may exceed this limit, up to 1,024,

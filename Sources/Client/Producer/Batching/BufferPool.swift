@@ -4,20 +4,19 @@ internal import Synchronization
 /// A bounded pool of buffers for unacknowledged records.
 ///
 /// New records get no memory once `bytesMax` are in use. A buffer returns to the pool automatically when its last slice is
-/// released, on whichever thread that happens.
+/// released, on whichever thread that happens, and stays there until `trim` finds it unused.
 final class BufferPool: Sendable {
-  private struct State {
+  private struct State: ~Copyable {
     var outstandingBytes = 0
-    var cachedBytes = 0
-    /// Indexed by the binary logarithm of the buffer size.
-    var cached: [[Address]] = Array(repeating: [], count: Int.bitWidth)
+    var idle = IdleMemory()
     var isWanted = false
   }
   private struct Address: @unchecked Sendable { let pointer: UnsafeMutableRawPointer }
 
   /// The smallest buffer size.
   static let capacityMin = 4 << 10
-  private static let cachedBytesMax = 16 << 20
+  /// How far idle buffers may take the pool beyond `bytesMax`, because they are not always of the size that is needed.
+  private static let slackBytes = 16 << 20
 
   /// The maximum number of bytes in use at once.
   let bytesMax: Int
@@ -30,14 +29,11 @@ final class BufferPool: Sendable {
     self.onRoom = onRoom
   }
 
-  deinit {
-    state.withLock { state in
-      for addresses in state.cached { for address in addresses { address.pointer.deallocate() } }
-    }
-  }
-
   /// The number of bytes in use.
   var outstandingBytes: Int { state.withLock { $0.outstandingBytes } }
+
+  /// The number of bytes kept for reuse.
+  var idleBytes: Int { state.withLock { $0.idle.byteCount } }
 
   /// A buffer of at least `capacity` bytes; nil if that would exceed the limit. `onRoom` then signals when to retry.
   /// With `mayOverdraw`, any free memory is enough.
@@ -58,26 +54,31 @@ final class BufferPool: Sendable {
     return buffer(size)
   }
 
+  /// Frees the buffers that have not been needed since the last call. Returns true if any are left, idle or in use.
+  func trim() -> Bool {
+    state.withLock { state in
+      state.idle.trim()
+      return state.idle.byteCount + state.outstandingBytes > 0
+    }
+  }
+
   private func buffer(_ size: Int) -> ByteStorage {
     let found = state.withLock { state -> Address? in
-      guard let address = state.cached[size.trailingZeroBitCount].popLast() else { return nil }
-      state.cachedBytes -= size
-      return address
+      if let block = state.idle.take(size) { return Address(pointer: block) }
+      if state.outstandingBytes + state.idle.byteCount > bytesMax + Self.slackBytes { state.idle = IdleMemory() }
+      return nil
     }
     let base = found?.pointer ?? .allocate(byteCount: size, alignment: 16)
     return ByteStorage(base: base, capacity: size) { [self] base, size in give(back: Address(pointer: base), size) }
   }
 
   private func give(back address: Address, _ size: Int) {
-    let (isKept, isWanted) = state.withLock { state in
+    let isWanted = state.withLock { state in
       state.outstandingBytes -= size
+      state.idle.keep(address.pointer, size)
       defer { state.isWanted = false }
-      guard state.cachedBytes + size <= Self.cachedBytesMax else { return (false, state.isWanted) }
-      state.cachedBytes += size
-      state.cached[size.trailingZeroBitCount].append(address)
-      return (true, state.isWanted)
+      return state.isWanted
     }
-    if !isKept { address.pointer.deallocate() }
     if isWanted { onRoom() }
   }
 

@@ -26,6 +26,8 @@ final class ProduceSender {
   }
 
   private static let sweepInterval: Duration = .seconds(1)
+  /// How long memory is kept for the next burst.
+  private static let trimPeriod: Duration = .seconds(5)
   /// Thousands of partitions may lack a leader, and must not be gone through for each answer about the others.
   private static let refreshPause: Duration = .milliseconds(50)
   /// How long a broker that has lost its leadership may take to answer an unnumbered request.
@@ -61,6 +63,7 @@ final class ProduceSender {
   private var sweepTimer: LoopTimer?
   private var refreshTimer: LoopTimer?
   private var nextRefresh = Instant(0)
+  private var isTrimComing = false
   private var streams: [AsyncStream<Acknowledged>.Continuation] = []
   private var listener: Int?
   private var closer: Int?
@@ -317,6 +320,7 @@ final class ProduceSender {
       let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp(slot, run.recordsCount))
       requests[turn.number] = Request(run: run, partition: partition(of: slot), bytes: bytes)
       scheduler.took(slot, turn.number, bytes: bytes.count)
+      if !isTrimComing { trimLater() }
       goOn(slot)
     }
     guard let request = requests[turn.number] else { return scheduler.dropped(slot, turn.number) }
@@ -337,6 +341,16 @@ final class ProduceSender {
     let me = LoopBound(self, on: loop)
     route.channel.unary(NewswireV1.Broker.produce, message, options: call) { result in
       me.value.answered(turn, attempt, result.map(\.message).mapError { route.explained(NewswireError($0)) })
+    }
+  }
+
+  /// Trims the buffer pool until it is empty, also after `stop`.
+  private func trimLater() {
+    isTrimComing = true
+    loop.schedule(after: Self.trimPeriod) { [weak self] in
+      guard let self else { return }
+      isTrimComing = false
+      if shared.pool.trim() { trimLater() }
     }
   }
 

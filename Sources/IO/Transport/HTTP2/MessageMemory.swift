@@ -34,7 +34,7 @@ final class MemoryBudget: Sendable {
   func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
 }
 
-/// A pool of memory for large received messages. Reuse avoids a page fault for every 4 KiB of fresh memory.
+/// A pool of memory for large received messages.
 final class MessageMemory: Sendable {
   /// The pool of this process.
   static let shared = MessageMemory()
@@ -49,25 +49,17 @@ final class MessageMemory: Sendable {
   /// The size of the header before the data, which stores how many bytes are charged to the budget.
   private static let headerBytes = 64
 
-  private struct Idle {
-    var lists: [[UnsafeMutableRawPointer]] = Array(repeating: [], count: 64)
-    /// How many at the bottom of each list have not been needed since `trimmedAt`.
-    var unneeded = Array(repeating: 0, count: 64)
+  private struct State: ~Copyable {
+    var idle = IdleMemory()
     var trimmedAt: Instant?
-    var bytes = 0
   }
 
-  private struct SendableIdle: @unchecked Sendable {
-    var idle = Idle()
-  }
-
-  private let idle = Mutex(SendableIdle())
+  private let state = Mutex(State())
 
   /// Memory for `count` bytes, returned automatically when the last reference is released.
   func storage(for count: Int) -> ByteStorage {
-    let size = Self.sizeClass(count)
-    let base = take(size) + Self.headerBytes
-    return ByteStorage(base: base, capacity: Self.capacity(size)) { base, capacity in
+    let capacity = Self.capacity(Self.sizeClass(count))
+    return ByteStorage(base: take(capacity) + Self.headerBytes, capacity: capacity) { base, capacity in
       MessageMemory.shared.give(base, capacity)
     }
   }
@@ -90,29 +82,19 @@ final class MessageMemory: Sendable {
 
   /// Frees what has not been needed for a whole `period`. Returns true if memory is left for another time.
   func trim(at now: Instant, period: Duration) -> Bool {
-    idle.withLock { state in
+    state.withLock { state in
       // Every loop asks.
-      if let before = state.idle.trimmedAt, now - before < period { return state.idle.bytes > 0 }
-      state.idle.trimmedAt = now
-      for (size, count) in state.idle.unneeded.enumerated() where count > 0 {
-        for memory in state.idle.lists[size][..<count] { memory.deallocate() }
-        state.idle.lists[size].removeFirst(count)
-        state.idle.bytes -= count * Self.capacity(size)
+      if state.trimmedAt.map({ now - $0 >= period }) ?? true {
+        state.trimmedAt = now
+        state.idle.trim()
       }
-      for size in state.idle.lists.indices { state.idle.unneeded[size] = state.idle.lists[size].count }
-      return state.idle.bytes > 0
+      return state.idle.byteCount > 0
     }
   }
 
-  private func take(_ size: Int) -> UnsafeMutableRawPointer {
-    let reused = idle.withLock { state -> SendablePointer? in
-      guard let base = state.idle.lists[size].popLast() else { return nil }
-      state.idle.bytes -= Self.capacity(size)
-      state.idle.unneeded[size] = min(state.idle.unneeded[size], state.idle.lists[size].count)
-      return SendablePointer(base)
-    }
-    if let reused { return reused.pointer }
-    let fresh = UnsafeMutableRawPointer.allocate(byteCount: Self.headerBytes + Self.capacity(size), alignment: 64)
+  private func take(_ capacity: Int) -> UnsafeMutableRawPointer {
+    if let reused = state.withLock({ $0.idle.take(capacity).map(SendablePointer.init) }) { return reused.pointer }
+    let fresh = UnsafeMutableRawPointer.allocate(byteCount: Self.headerBytes + capacity, alignment: 64)
     Self.charged(fresh + Self.headerBytes).initialize(to: 0)
     return fresh
   }
@@ -122,10 +104,9 @@ final class MessageMemory: Sendable {
     MemoryBudget.received.add(-charged.pointee)
     charged.pointee = 0
     let memory = SendablePointer(base - Self.headerBytes)
-    let isKept = idle.withLock { state in
-      guard state.idle.bytes + capacity <= Self.idleBytesMax else { return false }
-      state.idle.lists[Int.bitWidth - 1 - capacity.leadingZeroBitCount].append(memory.pointer)
-      state.idle.bytes += capacity
+    let isKept = state.withLock { state in
+      guard state.idle.byteCount + capacity <= Self.idleBytesMax else { return false }
+      state.idle.keep(memory.pointer, capacity)
       return true
     }
     if !isKept { memory.pointer.deallocate() }
