@@ -212,6 +212,19 @@ struct TLSConnectionTests {
     }
   }
 
+  @Test("is not blamed for an error that others have left with OpenSSL")
+  func leftError() async throws {
+    try await onLoop { loop, tls in
+      let scene = try Scene(loop, tls)
+      scene.shakeHands()
+      let record = scene.client.write([1, 2, 3])
+      #expect(BIO_new_file("/no/such/file", "r") == nil && ERR_peek_error() != 0)
+      scene.deliver(Array(record[..<3]))
+      scene.deliver(Array(record[3...]))
+      #expect(scene.carried.received == [1, 2, 3])
+    }
+  }
+
   @Test("decrypts to where the bytes belong, and no further")
   func placed() async throws {
     try await onLoop { loop, tls in

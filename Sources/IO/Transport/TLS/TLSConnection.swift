@@ -132,7 +132,7 @@ final class TLSConnection: TCPSocketDelegate {
     guard phase == .handshake || phase == .open else { return }
     bio.pointee.input = UnsafeRawPointer(bytes.baseAddress)
     bio.pointee.inputCount = bytes.count
-    ERR_clear_error()
+    TLSErrorQueue.clear()
     if phase == .handshake { shakeHands() }
     if phase == .open { decrypt(tls) }
     bio.pointee.input = nil
@@ -199,8 +199,7 @@ final class TLSConnection: TCPSocketDelegate {
     // The loop's buffer for the socket must be empty when other connections use it.
     guard bio.pointee.inputCount > 0, buffers.wireCount == 0, delegate?.placeForPlaintext == nil else { return }
     setNeedsFlush()
-    // What others have left in OpenSSL's error queue would be blamed on the next read.
-    if buffers.loop.endTickIfLong() { ERR_clear_error() }
+    if buffers.loop.endTickIfLong() { TLSErrorQueue.clear() }
   }
 
   /// Decrypts as many records as fit into `place`. Without one, decrypts a single record, which may tell where the next
@@ -229,7 +228,7 @@ final class TLSConnection: TCPSocketDelegate {
   func pump() {
     isMarked = false
     guard phase == .open, !isWriting, let delegate else { return }
-    ERR_clear_error()
+    TLSErrorQueue.clear()
     for _ in 0..<Self.buffersAtOnce {
       let isSent = tls == nil ? fillInTheClear(delegate) : fillAndEncrypt(delegate)
       guard let isSent else {

@@ -8,6 +8,10 @@ enum TLSErrorQueue {
     error == 0 || matches(error, library: ERR_LIB_PEM, reason: PEM_R_NO_START_LINE)
   }
 
+  /// Drops what others have left in the queue, which would be blamed on the next operation. Looks first, because OpenSSL
+  /// goes through all entries even of an empty queue.
+  static func clear() { if ERR_peek_error() != 0 { ERR_clear_error() } }
+
   /// Takes the first error and clears the queue; nil if it was empty.
   static func take() -> String? {
     let error = ERR_get_error()
