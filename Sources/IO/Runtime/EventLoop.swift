@@ -36,7 +36,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   private static let burst = (count: 1024, time: Duration.milliseconds(10))
   /// How long a tick may go on with a large input. Otherwise, a client, a loop and a disk thread would pass all requests
   /// in flight to each other at once, and only one of them would work at a time.
-  private static let tickMax = Duration.microseconds(400)
+  private static let tickMax = Duration.microseconds(200)
 
   /// The name of the loop's thread.
   public let name: String
