@@ -68,9 +68,11 @@ struct BenchReportTests {
 
   @Test("what differs as much as it does from run to run has not changed")
   func noise() throws {
-    let found = try comparison(report([result(seconds: 1.03, brokers: 1.04)]), with: report([result()]))
+    let found = try comparison(report([result(seconds: 1.08, brokers: 1.09)]), with: report([result()]))
     #expect(found.worse.isEmpty)
     #expect(found.text.hasSuffix("Nothing got worse.\n"))
+    let beyond = try comparison(report([result(brokers: 1.11)]), with: report([result()]))
+    #expect(beyond.worse.map(\.figure.name) == ["broker CPU s/GB", "broker CPU us/record"])
   }
 
   @Test("a figure that was not known then, or is not now, is not compared")

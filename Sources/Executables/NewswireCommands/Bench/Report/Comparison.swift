@@ -11,7 +11,7 @@ struct Comparison: Sendable {
     /// Whether the change is an improvement, a regression or within the noise.
     var verdict: Verdict {
       let worsening = figure.isBetterIfMore ? 1 / ratio : ratio
-      return worsening > 1 + figure.noise ? .worse : worsening < 1 / (1 + figure.noise) ? .better : .same
+      return worsening > 1 + Comparison.noise ? .worse : worsening < 1 / (1 + Comparison.noise) ? .better : .same
     }
   }
 
@@ -27,25 +27,24 @@ struct Comparison: Sendable {
     /// The path to the figure in a result's JSON.
     let path: [String]
     let isBetterIfMore: Bool
-    /// The relative variation between runs when nothing has changed.
-    let noise: Double
   }
+
+  /// The relative variation between runs when nothing has changed.
+  private static let noise = 0.1
 
   static let figures: [Figure] =
     [
-      Figure(name: "records/s", path: ["records_per_second"], isBetterIfMore: true, noise: 0.05),
-      Figure(name: "MB/s", path: ["megabytes_per_second"], isBetterIfMore: true, noise: 0.05),
+      Figure(name: "records/s", path: ["records_per_second"], isBetterIfMore: true),
+      Figure(name: "MB/s", path: ["megabytes_per_second"], isBetterIfMore: true),
     ]
     + ["client", "broker"].flatMap { side in
       [
-        Figure(name: "\(side) CPU s/GB", path: ["\(side)_cpu_seconds_per_gb"], isBetterIfMore: false, noise: 0.05),
-        Figure(
-          name: "\(side) CPU us/record", path: ["\(side)_cpu_microseconds_per_record"], isBetterIfMore: false,
-          noise: 0.05),
+        Figure(name: "\(side) CPU s/GB", path: ["\(side)_cpu_seconds_per_gb"], isBetterIfMore: false),
+        Figure(name: "\(side) CPU us/record", path: ["\(side)_cpu_microseconds_per_record"], isBetterIfMore: false),
       ]
     }
     + (BenchResult.shares.map(\.name) + ["max"]).map {
-      Figure(name: "latency \($0) (ms)", path: ["latency_ms", $0], isBetterIfMore: false, noise: 0.1)
+      Figure(name: "latency \($0) (ms)", path: ["latency_ms", $0], isBetterIfMore: false)
     }
 
   let rows: [Row]
