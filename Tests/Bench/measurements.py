@@ -228,19 +228,24 @@ def consumers(cluster, settings, figures):
 
 
 def partitions(cluster, settings, figures):
+    # Otherwise, the first run would get the memory that the part before has freed, and the others cold memory.
+    warm = ("--warm-memory", size(settings.gigabytes * 2))
     words = ("produce", "--batch-bytes", "16KiB", "--records", int(settings.gigabytes * 8e5), "--warm-up", 160_000,
-             "--seconds", 10)
+             "--seconds", 10, *warm)
     few = cluster.bench(*words, "--partitions", 6)
     some = cluster.bench(*words, "--partitions", 100)
     figures.add("batches of 16 KiB over 100 partitions, limit: over 6", some[SPEED], "MB/s", None, few[SPEED])
     keyed = cluster.bench(*words, "--partitions", 1000, "--keyed")
     figures.add("the same with keys, over 1,000 partitions", keyed[SPEED], "MB/s", None, few[SPEED])
     cluster.create_topic("bench-10000", 10_000)
-    many = cluster.bench(*words, "--topic", "bench-10000")
+    rounds = Rounds([], [])
+    for _ in range(settings.rounds):
+        rounds.limits.append(cluster.bench(*words, "--partitions", 6))
+        rounds.results.append(cluster.bench(*words, "--topic", "bench-10000"))
     name = "batches of 16 KiB over 10,000 partitions, limit: over 6"
-    figures.add(f"{name}: throughput", many[SPEED], "MB/s", None, few[SPEED], (">=", 0.5))
-    figures.add(f"{name}: broker CPU", many[BROKER_CPU], "s/GB", None, few[BROKER_CPU])
-    read = cluster.bench("consume", "--topic", "bench-10000", "--records", many["records"], "--warm-up", 0)
+    rounds.add(figures, f"{name}: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.5))
+    rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB")
+    read = cluster.bench("consume", "--topic", "bench-10000", "--records", rounds.results[0]["records"], "--warm-up", 0)
     figures.add("consume from 10,000 partitions: throughput", read[SPEED], "MB/s")
     figures.add("consume from 10,000 partitions: client CPU", read[CLIENT_CPU], "s/GB")
 
