@@ -80,15 +80,21 @@ def in_turns(cluster, settings, limit, product):
     """Runs two measurements in turns; `limit` and `product` are their arguments."""
     limits, results = [], []
     for _ in range(settings.rounds):
-        limits.append(cluster.bench("limit", "--bytes", size(settings.gigabytes), *limit))
-        results.append(cluster.bench(*product, "--records", int(settings.gigabytes * 1e6)))
+        limits.append(cluster.bench(*limit))
+        results.append(cluster.bench(*product))
     return Rounds(limits, results)
+
+
+def beside_pipe(cluster, settings, limit, product):
+    """Moves the same amount through the raw pipe and through the product, in turns."""
+    return in_turns(cluster, settings, ("limit", "--bytes", size(settings.gigabytes), *limit),
+                    (*product, "--records", int(settings.gigabytes * 1e6)))
 
 
 def produce_1m(cluster, settings, figures):
     warm = ("--warm-memory", size(settings.gigabytes * 2))
-    rounds = in_turns(cluster, settings, ("--batch-bytes", "1MiB", "--only", "synced"),
-                      ("produce", "--batch-bytes", "1MiB", *warm))
+    rounds = beside_pipe(cluster, settings, ("--batch-bytes", "1MiB", "--only", "synced"),
+                         ("produce", "--batch-bytes", "1MiB", *warm))
     name = "produce, batches of 1 MiB"
     rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB", ratio_bound=("<=", 1.15))
     rounds.add(figures, f"{name}: throughput", SPEED, "MB/s")
@@ -97,8 +103,8 @@ def produce_1m(cluster, settings, figures):
 
 def produce_128k(cluster, settings, figures):
     warm = ("--warm-memory", size(settings.gigabytes * 2))
-    rounds = in_turns(cluster, settings, ("--batch-bytes", "128KiB", "--only", "synced"),
-                      ("produce", "--batch-bytes", "128KiB", "--partitions", 6, *warm))
+    rounds = beside_pipe(cluster, settings, ("--batch-bytes", "128KiB", "--only", "synced"),
+                         ("produce", "--batch-bytes", "128KiB", "--partitions", 6, *warm))
     name = "produce, batches of 128 KiB, 6 partitions"
     rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB", ratio_bound=("<=", 0.8))
     rounds.add(figures, f"{name}: client CPU", CLIENT_CPU, "s/GB", ("<=", 1.0))
@@ -109,7 +115,7 @@ def produce_128k(cluster, settings, figures):
 
 def consume(cluster, settings, figures):
     """Each round reads what it has just written, as the limit does: a machine may evict idle pages within seconds."""
-    rounds = in_turns(cluster, settings, ("--batch-bytes", "1MiB", "--only", "consumed"), ("consume",))
+    rounds = beside_pipe(cluster, settings, ("--batch-bytes", "1MiB", "--only", "consumed"), ("consume",))
     rounds.add(figures, "consume: broker CPU", BROKER_CPU, "s/GB", ("<=", 0.8))
     rounds.add(figures, "consume: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.6))
     rounds.add(figures, "consume: client CPU", CLIENT_CPU, "s/GB", ("<=", 0.8))
@@ -238,10 +244,7 @@ def partitions(cluster, settings, figures):
     keyed = cluster.bench(*words, "--partitions", 1000, "--keyed")
     figures.add("the same with keys, over 1,000 partitions", keyed[SPEED], "MB/s", None, few[SPEED])
     cluster.create_topic("bench-10000", 10_000)
-    rounds = Rounds([], [])
-    for _ in range(settings.rounds):
-        rounds.limits.append(cluster.bench(*words, "--partitions", 6))
-        rounds.results.append(cluster.bench(*words, "--topic", "bench-10000"))
+    rounds = in_turns(cluster, settings, (*words, "--partitions", 6), (*words, "--topic", "bench-10000"))
     name = "batches of 16 KiB over 10,000 partitions, limit: over 6"
     rounds.add(figures, f"{name}: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.5))
     rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB")
