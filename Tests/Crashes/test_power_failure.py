@@ -68,15 +68,15 @@ def test_the_check_notices_when_a_sync_does_nothing(scratch, seed, service, sync
         print(noticed.value)
 
 
-def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratch, seed):
-    """Each request rolls the segments of most partitions, whose manifests then alternate between two files."""
+def lose_power_while_writing(cluster, seed, value_bytes, rounds):
+    """Sends requests of 200 records with keys to the topic `wide`, and checks after each power failure."""
     chance = random.Random(seed)
     acknowledged = set()
 
     def write_until_killed():
         for _ in range(1000):
             keys = [chance.randbytes(8) for _ in range(200)]
-            records = [types.Record(key=key, value=bytes(400)) for key in keys]
+            records = [types.Record(key=key, value=bytes(value_bytes)) for key in keys]
             request = broker.ProduceRequest(topic="wide", acks=broker.ACKS_ALL, records=records)
             try:
                 places = cluster.broker().Produce(request, timeout=10).partitions
@@ -92,9 +92,8 @@ def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratc
         assert not [answer.error for answer in answers if answer.HasField("error")]
         return {record.key for answer in answers for record in answer.records}
 
-    with Nodes(scratch, fragile=True) as cluster, ThreadPoolExecutor() as pool:
-        cluster.create_topic("wide", partitions=24, **{"segment.bytes": "4096"})
-        for _ in range(8):
+    with ThreadPoolExecutor() as pool:
+        for _ in range(rounds):
             wanted = len(acknowledged) + 600
             writer = pool.submit(write_until_killed)
             until("three requests", lambda: len(acknowledged) >= wanted)
@@ -105,4 +104,18 @@ def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratc
             cluster.revive("broker")
             cluster.wait_until_serving()
             assert acknowledged <= stored()
+
+
+def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratch, seed):
+    """Each request rolls the segments of most partitions, whose manifests then alternate between two files."""
+    with Nodes(scratch, fragile=True) as cluster:
+        cluster.create_topic("wide", partitions=24, **{"segment.bytes": "4096"})
+        lose_power_while_writing(cluster, seed, value_bytes=400, rounds=8)
         assert any(path.stat().st_size for path in cluster.folder("broker").rglob("manifest.new"))
+
+
+def test_writes_that_another_thread_syncs_survive_power_failures(scratch, seed):
+    """Each request has megabytes for many partitions."""
+    with Nodes(scratch, fragile=True) as cluster:
+        cluster.create_topic("wide", partitions=64)
+        lose_power_while_writing(cluster, seed, value_bytes=16_000, rounds=4)

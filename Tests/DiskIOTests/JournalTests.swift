@@ -362,18 +362,15 @@ struct JournalTests {
     #expect(try await again.get { $0.logEndOffset } == Offset(Int64(count + 3)))
   }
 
-  /// One sync of the whole disk confirms the group. Ahead of it goes another one or, if the writes are large, a start for
-  /// each but the last.
-  @Test(
-    "has the disk start on a large group while the rest is written", .timeLimit(.minutes(1)),
-    arguments: [(200_000, 2...7), (400_000, 16...16)])
-  func largeGroup(bytes: Int, syncsCount: ClosedRange<Int>) async throws {
+  /// One sync of the whole disk confirms the group. Ahead of it goes a start for each write but the last.
+  @Test("has the disk start on a large group while the rest is written", .timeLimit(.minutes(1)))
+  func largeGroup() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
     var opened: [TestLog] = []
     for index in Int32(0)..<16 { opened.append(try await bench.open(folder, index)) }
-    let (logs, content) = (opened, try batch(1, bytes: bytes))
+    let (logs, content) = (opened, try batch(1, bytes: 400_000))
     let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
     defer { syncs.end() }
     try await bench.on {
@@ -385,8 +382,7 @@ struct JournalTests {
       while try await log.get({ $0.syncedEndOffset }) == .zero { try await Task.sleep(for: .milliseconds(1)) }
       #expect(try await log.read(0) == stamped(content, 0))
     }
-    while syncs.seenCount < syncsCount.lowerBound { try await Task.sleep(for: .milliseconds(1)) }
-    #expect(syncsCount.contains(syncs.seenCount))
+    #expect(syncs.seenCount == 16)
   }
 
   @Test("is gone when its folder is released in order, and stays for the next start when the disk has failed")

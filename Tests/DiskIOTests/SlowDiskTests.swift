@@ -9,14 +9,6 @@ import Testing
 
 @Suite("A disk that takes its time")
 struct SlowDiskTests {
-  private static func until(_ what: String, _ isSo: () async throws -> Bool) async throws {
-    for _ in 0..<4000 {
-      if try await isSo() { return }
-      try await Task.sleep(for: .milliseconds(5))
-    }
-    Issue.record("not within 20 seconds: \(what)")
-  }
-
   @Test(
     "while a sync hangs, the loop goes on, other folders write and read, and what waits is bounded",
     .timeLimit(.minutes(2)))
@@ -34,7 +26,7 @@ struct SlowDiskTests {
     _ = try await late.append([batch()])
     let held = Fault(.held, "\(slow.path)*", times: .max)
     let waiting = Task { await late.appendEach([try batch(2)], sync: .immediately) }
-    try await Self.until("a sync that hangs") { held.changedCount == 1 }
+    try await until("a sync that hangs") { held.changedCount == 1 }
 
     // The same loop with another disk.
     for round in Int64(0)..<20 {
@@ -70,7 +62,7 @@ struct SlowDiskTests {
     held.end()
     let outcomes = try await waiting.value
     #expect(outcomes.allSatisfy { if case .success = $0.result { true } else { false } })
-    try await Self.until("everything on the disk") {
+    try await until("everything on the disk") {
       try await late.get { $0.syncedEndOffset == Offset(Int64(3 + taken + copied)) && $0.waitingBytes == 0 }
     }
     _ = try await late.append([batch()])
@@ -92,7 +84,7 @@ struct SlowDiskTests {
     for log in [late, quick] { _ = try await log.append([batch()]) }
     let held = Fault(.held, "\(slow.path)*", calls: faulty_read, times: .max)
     let waiting = Task { try await newest(late) }
-    try await Self.until("a read that hangs") { held.changedCount == 1 }
+    try await until("a read that hangs") { held.changedCount == 1 }
     #expect(try await newest(quick)?.offset == Offset(0))
     _ = try await late.append([batch()])
     held.end()
@@ -121,7 +113,7 @@ struct SlowDiskTests {
         log.read(from: .zero, bytesMax: 1, below: log.writtenEndOffset, check: .lookUp) { _ in givenUp.set() }
       }
     }
-    try await Self.until("a read that hangs") { held.changedCount == 1 }
+    try await until("a read that hangs") { held.changedCount == 1 }
     _ = try await log.get { $0.writtenEndOffset }
     held.end()
     // The second search is begun when the first one ends, which is before the read does.
@@ -139,7 +131,7 @@ struct SlowDiskTests {
     _ = try await log.append((0..<40).map { try batch(bytes: 100, timestamp: $0) })
     let held = Fault(.held, "\(bench.path)*", times: .max)
     let waiting = Task { await other.appendEach([try batch()], sync: .immediately) }
-    try await Self.until("a sync that hangs") { held.changedCount == 1 }
+    try await until("a sync that hangs") { held.changedCount == 1 }
     try await log.get { log in
       log.shedIndexEntries()
       log.truncate(to: Offset(30)) { _ in }
@@ -148,7 +140,7 @@ struct SlowDiskTests {
     _ = try await log.answers { $0.checkManifest(completion: $1) }
     held.end()
     _ = try await waiting.value
-    try await Self.until("the truncation") { try await log.get { $0.logEndOffset } == Offset(30) }
+    try await until("the truncation") { try await log.get { $0.logEndOffset } == Offset(30) }
     try await log.close()
     #expect(FileManager.default.contents(atPath: bench.file("00000000000000000000.index"))?.count == 29 * 8)
   }

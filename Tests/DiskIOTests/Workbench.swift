@@ -5,6 +5,7 @@ import Model
 import RecordBatch
 import Runtime
 import SegmentedLog
+import Testing
 
 /// The folder, loop and disk threads of one test.
 final class Workbench: Sendable {
@@ -139,6 +140,15 @@ func stamped(_ batch: [UInt8], _ offset: Int64, epoch: Int32 = 0) -> [UInt8] {
     RecordBatchStamp.stamp($0, baseOffset: Offset(offset), leaderEpoch: LeaderEpoch(epoch))
   }
   return batch
+}
+
+/// Waits until `isSo`, and records an issue if that takes too long.
+func until(_ what: String, _ isSo: () async throws -> Bool) async throws {
+  for _ in 0..<4000 {
+    if try await isSo() { return }
+    try await Task.sleep(for: .milliseconds(5))
+  }
+  Issue.record("not within 20 seconds: \(what)")
 }
 
 /// The number of files below `path` that this process has open, including deleted ones.

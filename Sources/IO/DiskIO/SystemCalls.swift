@@ -166,6 +166,12 @@ enum SystemCalls {
     }
   }
 
+  /// Starts reading the block that contains `position` into the page cache, unless it is there.
+  static func beginRead(_ file: FileReference, at position: Int) {
+    // Errors do not matter: whoever needs the block reads it.
+    _ = file.withDescriptor { posix_fadvise($0, off_t(position), 1, POSIX_FADV_WILLNEED) }
+  }
+
   /// Evicts these bytes from the page cache.
   static func letGoOfCached(_ file: FileReference, _ range: Range<Int>) {
     // Errors do not matter: the data just stays cached.

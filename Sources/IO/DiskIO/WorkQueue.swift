@@ -38,6 +38,13 @@ final class WorkQueue<Item: Sendable>: @unchecked Sendable {
     return isTaken
   }
 
+  /// True if a consumer would have to wait.
+  var isEmpty: Bool {
+    pthread_mutex_lock(mutex)
+    defer { pthread_mutex_unlock(mutex) }
+    return items.isEmpty
+  }
+
   /// Waits for items and takes all of them. Returns nil when the queue is closed and empty.
   func takeAll() -> [Item]? {
     var taken: [Item] = []

@@ -53,7 +53,6 @@ final class Journal: Sendable {
   /// Work that must not hold up the writing thread.
   private enum Job {
     case writeBack(FileReference, of: PartitionFiles)
-    case writeBackAll(Journal)
     case settle(Journal, half: Int, epoch: UInt64)
     case lengthen(Journal, half: Int, path: String)
 
@@ -61,7 +60,6 @@ final class Journal: Sendable {
       switch self {
       case .writeBack(let file, let log):
         do throws(LogFailure) { try SystemCalls.beginSync(file, name: log.path) } catch { log.journals.fail(error) }
-      case .writeBackAll(let journal): journal.syncDiskAhead()
       case .settle(let journal, let half, let epoch): journal.settle(half, epoch)
       case .lengthen(let journal, let half, let path): journal.lengthen(half, path)
       }
@@ -76,7 +74,7 @@ final class Journal: Sendable {
   private static let smallBytes = 64 << 10
   /// Larger groups go to the journal only if their average piece is at most this large. Beyond that, syncing in place
   /// is cheaper than writing twice.
-  private static let pieceBytesMax = 12 << 10
+  static let pieceBytesMax = 12 << 10
 
   private let folder: String
   /// Opened before anything is written, because the kernel reports a failed write-back once per descriptor. There are
@@ -86,7 +84,6 @@ final class Journal: Sendable {
   private let state: Mutex<State>
   private let jobs = WorkQueue<Job>()
   private let settling: NamedThread
-  private let isWritingBack = Atomic(false)
 
   /// Creates the folder's journal with this number.
   init(_ number: Int, in folder: String) throws(LogFailure) {
@@ -217,17 +214,6 @@ final class Journal: Sendable {
   /// so long that every other sync had to wait.
   func writeBack(_ file: FileReference, of log: PartitionFiles) {
     jobs.append(.writeBack(file, of: log))
-  }
-
-  /// Starts writing back all files, unless that is under way. For many files, it takes the kernel as long as writing
-  /// them did, and it can use another processor while the caller writes more.
-  func writeBackAll() {
-    if !isWritingBack.exchange(true, ordering: .relaxed) { jobs.append(.writeBackAll(self)) }
-  }
-
-  private func syncDiskAhead() {
-    do throws(LogFailure) { try SystemCalls.syncDisk(descriptors.settling, folder: folder) } catch { fail(error) }
-    isWritingBack.store(false, ordering: .relaxed)
   }
 
   /// Syncs the logs' own files, so that this file is no longer needed, and clears it.

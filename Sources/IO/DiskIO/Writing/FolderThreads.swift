@@ -87,8 +87,10 @@ final class FolderThreads: Sendable {
     gathering = LoopBound(Gathering(backlog), on: loop)
     let (queue, lookUps, reports) = (queue, lookUps, DiskReports(to: gathering))
     threads = [
-      NamedThread("\(loop.name)-disk") {
-        let commit = GroupCommit(reportingTo: reports)
+      NamedThread("\(loop.name)-disk") { [name = loop.name] in
+        let syncThread = SyncThread("\(name)-sync", progress: progress, reportingTo: reports)
+        defer { syncThread.stop() }
+        let commit = GroupCommit(syncThread: syncThread, reportingTo: reports)
         var group: [Handover] = []
         while queue.takeAll(into: &group) {
           progress.began(ObjectIdentifier(commit))

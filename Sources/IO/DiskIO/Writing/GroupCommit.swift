@@ -3,38 +3,50 @@ internal import SegmentedLog
 
 /// Writes and syncs the handovers that have collected for a disk folder. Belongs to its writing thread.
 final class GroupCommit {
+  /// A write of this size is worth a system call to start writing it back, also in a group of few files.
+  private static let largeBytes = 256 << 10
+  /// Scattered writes are passed to the `SyncThread` in portions of this size.
+  private static let portionBytes = 1 << 20
+
   private let memory = AlignedMemory()
   private let runs = WriteRuns()
   private let sync = GroupSync()
+  private let syncThread: SyncThread
   private let reports: DiskReports
-  // Both lists are empty between groups.
+  // The lists are empty between groups.
   private var writers: [LogWriter] = []
+  private var portion: [Handover] = []
+  private var removed: [FileReference] = []
   private var unsent: [DiskReports.Report] = []
 
-  init(reportingTo reports: DiskReports) { self.reports = reports }
-
-  /// Performs the group's operations and gives its handovers back to the loop. Returns the files that were removed, and
-  /// whether the operations of every log have ended in a failure.
-  func commit(_ group: [Handover]) -> (removed: [FileReference], haveAllFailed: Bool) {
-    write(group)
-    tellWritten(group)
-    if let time = sync.finish(writers, by: memory) { unsent.append(.synced(time)) }
-    for writer in writers { writer.endGroup() }
-    runs.endGroup()
-    let removed = writers.flatMap { $0.takeRemoved() }
-    writers.empty()
-    for handover in group {
-      handover.writer.takeOutcomes(into: &handover.outcomes)
-      unsent.append(.finished(handover))
-    }
-    let haveAllFailed = group.allSatisfy { if case .failed = $0.outcomes.last?.event { true } else { false } }
-    reports.send(&unsent)
-    return (removed, haveAllFailed)
+  init(syncThread: SyncThread, reportingTo reports: DiskReports) {
+    self.syncThread = syncThread
+    self.reports = reports
   }
 
-  private func write(_ group: [Handover]) {
+  /// Performs the group's operations, after which its handovers go back to the loop. Returns the files that were removed,
+  /// and whether the operations of every log have ended in a failure.
+  func commit(_ group: [Handover]) -> (removed: [FileReference], haveAllFailed: Bool) {
+    collect(group)
+    var haveAllFailed = false
+    let bytes = writers.reduce(0) { $0 + $1.bytesToSync }
+    if isScattered(bytes) {
+      writeAndLend(group)
+    } else {
+      write(bytes)
+      haveAllFailed = syncAndFinish(group)
+    }
+    runs.endGroup()
+    writers.empty()
+    return (exchange(&removed, with: []), haveAllFailed)
+  }
+
+  /// Performs the operations, apart from the last writes and the sync of each log.
+  private func collect(_ group: [Handover]) {
     for handover in group {
       let writer: LogWriter = handover.writer
+      syncThread.takeBack(writer)
+      syncThread.watch(writer.files)
       sync.watch(writer.files)
       sync.keepJournal(writer.files)
       if writer.beginGroup(runs) { writers.append(writer) }
@@ -42,15 +54,75 @@ final class GroupCommit {
       writer.perform(handover.operations)
     }
     sync.passAllStops(of: writers)
-    sync.finishWrites(of: writers)
+    if writers.count > 1 { for writer in writers { writer.beginReadOfLastBlock() } }
   }
 
-  /// Reports writes that still wait for their sync, to the logs that want to know.
-  private func tellWritten(_ group: [Handover]) {
-    for handover in group where handover.tellsWritten && handover.writer.wantsSync {
-      handover.writer.takeOutcomes(into: &handover.written)
-      if !handover.written.isEmpty { unsent.append(.written(handover)) }
+  /// True if the writers have too many `bytes` for the journal, and too few each to keep the disk busy. Once the
+  /// `SyncThread` is at work, groups are small because this thread no longer waits.
+  private func isScattered(_ bytes: Int) -> Bool {
+    guard bytes < writers.count * Self.largeBytes else { return false }
+    return bytes >= 2 * Self.portionBytes || bytes > writers.count * Journal.pieceBytesMax && syncThread.isBusy
+  }
+
+  // MARK: Syncing on this thread
+
+  /// Hands the collected writes to the operating system. The disk starts on a large one while the next is being copied.
+  private func write(_ bytes: Int) {
+    var left = bytes
+    for writer in writers {
+      let bytes = writer.bytesToSync
+      writer.finishWrites()
+      left -= bytes
+      if bytes >= Self.largeBytes, left >= Self.largeBytes { writer.beginSync() }
     }
+  }
+
+  /// Returns true if the operations of every log have ended in a failure.
+  private func syncAndFinish(_ group: [Handover]) -> Bool {
+    for handover in group { noteWritten(handover) }
     reports.send(&unsent)
+    if let time = sync.finish(writers, by: memory) { unsent.append(.synced(time)) }
+    for writer in writers { endGroup(of: writer) }
+    for handover in group { unsent.append(handover.finished()) }
+    defer { reports.send(&unsent) }
+    return group.allSatisfy { if case .failed = $0.outcomes.last?.event { true } else { false } }
+  }
+
+  // MARK: Syncing on the other thread
+
+  /// Starts the disk on each log as soon as it is written, and leaves the sync to the `SyncThread`.
+  private func writeAndLend(_ group: [Handover]) {
+    var unwritten = writers[...]
+    var bytes = 0
+    for handover in group {
+      // A writer does all its work for its first handover, and may have been lent by its second.
+      if let writer = unwritten.first, writer === handover.writer {
+        unwritten.removeFirst()
+        bytes += writer.bytesToSync
+        writer.finishWrites()
+        writer.beginSync()
+        noteWritten(handover)
+        endGroup(of: writer)
+      }
+      portion.append(handover)
+      guard bytes >= Self.portionBytes || handover === group.last else { continue }
+      reports.send(&unsent)
+      syncThread.lend(&portion)
+      bytes = 0
+    }
+  }
+
+  // MARK: Both ways
+
+  /// Notes writes that still wait for their sync, if the log wants to know.
+  private func noteWritten(_ handover: Handover) {
+    guard handover.tellsWritten, handover.writer.wantsSync else { return }
+    handover.writer.takeOutcomes(into: &handover.written)
+    if !handover.written.isEmpty { unsent.append(.written(handover)) }
+  }
+
+  private func endGroup(of writer: LogWriter) {
+    writer.endGroup()
+    removed += writer.takeRemoved()
   }
 }

@@ -4,15 +4,11 @@ internal import Model
 internal import Runtime
 internal import SegmentedLog
 
-/// Makes the writes to one folder's logs durable. Belongs to the folder's writing thread.
+/// Makes the writes to one folder's logs durable. Belongs to one thread.
 ///
 /// The kernel reports a failed write-back once per descriptor. So the thread opens its own descriptor of the folder,
 /// before its first write there.
 final class GroupSync {
-  /// Writing back starts early once this much has been written, and as much is left.
-  private static let aheadBytes = 1 << 20
-  /// A write of this size is worth a system call to start writing it back.
-  private static let largeBytes = 256 << 10
   /// So many checkpoints at once show that they are frequent, and worth a second manifest file for each log.
   private static let frequentCount = 8
 
@@ -40,26 +36,10 @@ final class GroupSync {
     if journal == nil { journal = files.journals.make(in: files.parent) }
   }
 
-  /// Hands the writers' collected writes to the operating system. If there are many, the disk starts on the first ones
-  /// meanwhile.
-  func finishWrites(of writers: [LogWriter]) {
-    var left = writers.reduce(0) { $0 + $1.bytesToSync }
-    var written = 0
-    for writer in writers {
-      let bytes = writer.bytesToSync
-      writer.finishWrites()
-      left -= bytes
-      if bytes >= Self.largeBytes, left >= Self.largeBytes { writer.beginSync() } else { written += bytes }
-      guard written >= Self.aheadBytes, left >= Self.aheadBytes, choice.isTogether(writers.count) else { continue }
-      journal?.writeBackAll()
-      written = 0
-    }
-  }
-
   /// Performs the writers' pending syncs. Small amounts go through the journal, using `memory` as its buffer.
   /// Returns how long it has taken to sync the logs' own files, if that was done.
   func finish(_ writers: [LogWriter], by memory: AlignedMemory) -> Duration? {
-    guard let journal, let outcome = append(writers, to: journal, by: memory) else { return finish(writers) }
+    guard let journal, let outcome = append(writers, to: journal, by: memory) else { return syncFiles(of: writers) }
     for writer in writers {
       if let file = writer.finishSync(journaled: outcome) { journal.writeBack(file, of: writer.files) }
     }
@@ -77,8 +57,8 @@ final class GroupSync {
     return pieces.isEmpty ? nil : journal.append(pieces, by: memory)
   }
 
-  /// Syncs the logs' own files.
-  private func finish(_ writers: [LogWriter]) -> Duration? {
+  /// Performs the writers' pending syncs in the logs' own files. Returns how long that has taken, if there were any.
+  func syncFiles(of writers: [LogWriter]) -> Duration? {
     let count = writers.count { $0.wantsSync }
     guard count > 0 else { return nil }
     let began = monotonicNow()

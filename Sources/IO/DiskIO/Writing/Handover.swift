@@ -4,7 +4,7 @@ internal import SegmentedLog
 internal import Synchronization
 
 /// The operations that one log has requested during one tick, and their outcomes. Belongs to the log's loop, then to
-/// the writing thread, then to the loop again, which reuses it.
+/// the writing thread and perhaps its `SyncThread`, then to the loop again, which reuses it.
 final class Handover: @unchecked Sendable {
   /// Used on the loop only.
   var log: PartitionLog!
@@ -20,6 +20,12 @@ final class Handover: @unchecked Sendable {
   var written: [DiskOutcome] = []
   /// All other outcomes.
   var outcomes: [DiskOutcome] = []
+
+  /// Takes the writer's outcomes. Returns the report with which the handover goes back to the loop.
+  func finished() -> DiskReports.Report {
+    writer.takeOutcomes(into: &outcomes)
+    return .finished(self)
+  }
 }
 
 /// Carries the outcomes of a writing thread to its loop, in order.

@@ -55,6 +55,8 @@ final class LogWriter: @unchecked Sendable {
   let files: PartitionFiles
   /// The buffer for large writes that bypass the page cache; nil if writes should be cached.
   var passing: AlignedMemory?
+  /// The writer is back once the `SyncThread` has finished so many handovers. Only the writing thread uses this.
+  var lentUntil = 0
   /// The thread's runs, while it works on a group that includes this log.
   private var runs: WriteRuns?
   /// The group's writes not yet covered by a sync; nil if there are earlier ones as well.
@@ -79,6 +81,8 @@ final class LogWriter: @unchecked Sendable {
   private var journaledBytes = 0
   private static let journaledBytesMax = 128 << 10
   private var link = LinkWatch()
+  /// False until the first write. A log gets a new writer after it has been idle.
+  private var hasWritten = false
 
   init(files: PartitionFiles) { self.files = files }
 
@@ -267,10 +271,17 @@ final class LogWriter: @unchecked Sendable {
     goOn()
   }
 
+  /// Starts reading the block that the collected writes continue, if it may have left the page cache. The write would
+  /// wait for it, and so would those of the other logs, one after another.
+  func beginReadOfLastBlock() {
+    guard !hasWritten, let start = run?.start, let file = try? records(of: start.segment) else { return }
+    if start.position > 0 { SystemCalls.beginRead(file, at: start.position - 1) }
+  }
+
   /// Hands all collected writes to the operating system.
   func finishWrites() {
     guard let run = run.take() else { return }
-    isSyncBegun = false
+    (hasWritten, isSyncBegun) = (true, false)
     var written = 0
     do throws(LogFailure) {
       let file = try records(of: run.start.segment)
@@ -294,8 +305,9 @@ final class LogWriter: @unchecked Sendable {
 
   /// The size of the collected writes, if a pending sync will have to write them back from the page cache.
   var bytesToSync: Int {
-    guard wantsSync, passing == nil, let run else { return 0 }
-    return run.end.position - run.start.position
+    guard wantsSync, let run else { return 0 }
+    let (start, end) = (run.start.position, run.end.position)
+    return passing == nil || AlignedMemory.blocks(from: start, to: end) == nil ? end - start : 0
   }
 
   /// Starts writing back what `finishSync` will wait for, so that the disk works on several files at once.
