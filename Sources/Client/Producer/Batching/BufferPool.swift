@@ -11,7 +11,6 @@ final class BufferPool: Sendable {
     var idle = IdleMemory()
     var isWanted = false
   }
-  private struct Address: @unchecked Sendable { let pointer: UnsafeMutableRawPointer }
 
   /// The smallest buffer size.
   static let capacityMin = 4 << 10
@@ -63,19 +62,19 @@ final class BufferPool: Sendable {
   }
 
   private func buffer(_ size: Int) -> ByteStorage {
-    let found = state.withLock { state -> Address? in
-      if let block = state.idle.take(size) { return Address(pointer: block) }
+    let found = state.withLock { state -> IdleMemory.Block? in
+      if let block = state.idle.take(size) { return block }
       if state.outstandingBytes + state.idle.byteCount > bytesMax + Self.slackBytes { state.idle = IdleMemory() }
       return nil
     }
-    let base = found?.pointer ?? .allocate(byteCount: size, alignment: 16)
-    return ByteStorage(base: base, capacity: size) { [self] base, size in give(back: Address(pointer: base), size) }
+    let base = found?.base ?? .allocate(byteCount: size, alignment: 16)
+    return ByteStorage(base: base, capacity: size) { [self] base, size in give(back: IdleMemory.Block(base), size) }
   }
 
-  private func give(back address: Address, _ size: Int) {
+  private func give(back block: IdleMemory.Block, _ size: Int) {
     let isWanted = state.withLock { state in
       state.outstandingBytes -= size
-      state.idle.keep(address.pointer, size)
+      state.idle.keep(block, size)
       defer { state.isWanted = false }
       return state.isWanted
     }

@@ -93,7 +93,7 @@ final class MessageMemory: Sendable {
   }
 
   private func take(_ capacity: Int) -> UnsafeMutableRawPointer {
-    if let reused = state.withLock({ $0.idle.take(capacity).map(SendablePointer.init) }) { return reused.pointer }
+    if let reused = state.withLock({ $0.idle.take(capacity) }) { return reused.base }
     let fresh = UnsafeMutableRawPointer.allocate(byteCount: Self.headerBytes + capacity, alignment: 64)
     Self.charged(fresh + Self.headerBytes).initialize(to: 0)
     return fresh
@@ -103,13 +103,13 @@ final class MessageMemory: Sendable {
     let charged = Self.charged(base)
     MemoryBudget.received.add(-charged.pointee)
     charged.pointee = 0
-    let memory = SendablePointer(base - Self.headerBytes)
+    let block = IdleMemory.Block(base - Self.headerBytes)
     let isKept = state.withLock { state in
       guard state.idle.byteCount + capacity <= Self.idleBytesMax else { return false }
-      state.idle.keep(memory.pointer, capacity)
+      state.idle.keep(block, capacity)
       return true
     }
-    if !isKept { memory.pointer.deallocate() }
+    if !isKept { block.base.deallocate() }
   }
 
   private static func charged(_ base: UnsafeMutableRawPointer) -> UnsafeMutablePointer<Int> {
@@ -142,10 +142,4 @@ final class SmallMessageMemory {
 
   /// Frees the memory that no message refers to.
   func rest() { for index in spares.indices { spares[index].removeFree() } }
-}
-
-/// A pointer to memory to which nothing else refers.
-private struct SendablePointer: @unchecked Sendable {
-  let pointer: UnsafeMutableRawPointer
-  init(_ pointer: UnsafeMutableRawPointer) { self.pointer = pointer }
 }
