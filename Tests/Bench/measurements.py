@@ -248,9 +248,11 @@ def partitions(cluster, settings, figures):
     name = "batches of 16 KiB over 10,000 partitions, limit: over 6"
     rounds.add(figures, f"{name}: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.5))
     rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB")
+    # Otherwise, chance would decide how much of the first round is still cached.
+    cluster.forget_pages()
     read = cluster.bench("consume", "--topic", "bench-10000", "--records", rounds.results[0]["records"], "--warm-up", 0)
-    figures.add("consume from 10,000 partitions: throughput", read[SPEED], "MB/s")
-    figures.add("consume from 10,000 partitions: client CPU", read[CLIENT_CPU], "s/GB")
+    figures.add("consume from 10,000 partitions, cold: throughput", read[SPEED], "MB/s")
+    figures.add("consume from 10,000 partitions, cold: client CPU", read[CLIENT_CPU], "s/GB")
 
 
 def acknowledgements(cluster, settings, figures):
