@@ -1,6 +1,8 @@
 import Bytes
+import CFaultyDisk
 import Foundation
 import Model
+import Runtime
 import SegmentedLog
 import Synchronization
 import Testing
@@ -187,5 +189,28 @@ struct ColdReadTests {
     }
     if isForgotten { #expect(try bytesInMemory(path) < 32 << 20) }
     try await log.close()
+  }
+
+  @Test(
+    "the last blocks of idle logs are read back together, before the first of them is written", .timeLimit(.minutes(1)))
+  func lastBlocks() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let logs = [try await bench.open(folder, 0), try await bench.open(folder, 1)]
+    // Too large for the journal, so that the logs' own files are synced.
+    for log in logs { _ = try await log.append([batch(bytes: 100_000)]) }
+    let last = bench.file(Self.segment, of: 1)
+    guard try forget(last) else { return }
+    let held = Fault(.held, "\(bench.path)/*.log", calls: faulty_write, times: .max)
+    defer { held.end() }
+    try await bench.on {
+      for log in logs.map(\.bound.value) {
+        log.rest()
+        try log.append(ByteSlice(batch()), leaderEpoch: .zero, sync: .immediately, now: wallClock())
+      }
+    }
+    try await until("the first write") { held.changedCount == 1 }
+    try await until("the last block of the second log") { try bytesInMemory(last) > 0 }
   }
 }

@@ -16,7 +16,8 @@ public final class DiskBacklog: Sendable {
   func add(_ more: Int) { count.store(bytes + more, ordering: .relaxed) }
 }
 
-/// The threads of one event loop for one disk folder: one writes and syncs, the other reads.
+/// The threads of one event loop for one disk folder: one writes and syncs, the other reads. The first may start a
+/// `SyncThread`.
 final class FolderThreads: Sendable {
   /// Pending work. Belongs to the loop.
   final class Gathering {
