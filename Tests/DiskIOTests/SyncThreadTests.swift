@@ -68,6 +68,16 @@ struct SyncThreadTests {
     #expect(try await all(first + second) { $0.syncedEndOffset } == [Offset(2)])
   }
 
+  @Test("the disk is started on each file once, without waiting for the sync")
+  func started() async throws {
+    defer { bench.stop() }
+    let starts = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)
+    let held = try await holdSync()
+    defer { held.end() }
+    try await until("the writes") { try await all(first) { $0.writtenEndOffset } == [Offset(2)] }
+    #expect(starts.seenCount == first.count && held.changedCount == 1)
+  }
+
   @Test("a small write to another log does not wait for the sync")
   func smallWrite() async throws {
     defer { bench.stop() }
