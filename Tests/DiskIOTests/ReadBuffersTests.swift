@@ -16,6 +16,17 @@ struct ReadBuffersTests {
     #expect(second.storage === first.storage && second.offset == 300)
   }
 
+  @Test("a read of unknown size gets the end of a buffer only if no other has room for a full batch")
+  func unknownSize() throws {
+    let buffers = ReadBuffers(countMax: 2)
+    let most = ReadBuffers.bufferBytes - 200_000
+    let first = try #require(buffers.take(most...most))
+    let second = try #require(buffers.take(65_536...Int.max))
+    #expect(second.count == ReadBuffers.bufferBytes)
+    #expect(buffers.take(65_536...Int.max)?.count == 200_000)
+    withExtendedLifetime((first, second)) {}
+  }
+
   @Test("a buffer counts for as long as a reader holds any of it")
   func holding() {
     let buffers = ReadBuffers(countMax: 1)

@@ -9,6 +9,8 @@ final class ReadBuffers {
   static let bufferBytes = 4 << 20
   /// From this size on, a read prefers the start of a buffer, which is more likely to be in the processor's cache.
   private static let largeBytes = 512 << 10
+  /// Enough for the largest batch that a topic takes by default. One that does not fit its room is read three times.
+  private static let batchBytes = (1 << 20) + 4096
 
   private var buffers: [(storage: ByteStorage, used: Int)] = []
   private let countMax: Int
@@ -18,8 +20,10 @@ final class ReadBuffers {
   /// Room for as many of `bytes` as possible; nil if too much is in use.
   func take(_ bytes: ClosedRange<Int>) -> ByteSlice? {
     noteFree()
-    let unused = bytes.lowerBound >= Self.largeBytes ? buffer(withRoom: max(bytes.lowerBound, Self.bufferBytes)) : nil
-    guard let index = unused ?? buffer(withRoom: bytes.lowerBound) else { return nil }
+    let preferred = bytes.lowerBound >= Self.largeBytes ? Self.bufferBytes : min(bytes.upperBound, Self.batchBytes)
+    guard let index = buffer(withRoom: max(bytes.lowerBound, preferred)) ?? buffer(withRoom: bytes.lowerBound) else {
+      return nil
+    }
     let (storage, used) = buffers[index]
     let room = ByteSlice(storage, offset: used, count: min(bytes.upperBound, storage.capacity - used))
     buffers[index].used += room.count
