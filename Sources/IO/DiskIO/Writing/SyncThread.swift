@@ -28,7 +28,7 @@ final class SyncThread {
 
   /// True while some handovers have not been reported.
   var isBusy: Bool {
-    if returnedCount < lentCount, !returned.isEmpty { waitForSync() }
+    countReturned()
     return returnedCount < lentCount
   }
 
@@ -36,6 +36,7 @@ final class SyncThread {
   func lend(_ handovers: inout [Handover]) {
     guard !handovers.isEmpty else { return }
     if thread == nil { start() }
+    countReturned()
     lentCount += handovers.count
     for handover in handovers { handover.writer.lentUntil = lentCount }
     lent.append(handovers)
@@ -50,6 +51,8 @@ final class SyncThread {
     lent.close()
     thread?.join()
   }
+
+  private func countReturned() { if returnedCount < lentCount, !returned.isEmpty { waitForSync() } }
 
   private func waitForSync() { returnedCount += returned.takeAll()?.reduce(0, +) ?? 0 }
 
