@@ -1,8 +1,12 @@
 internal import CShims
 internal import Glibc
+internal import Runtime
 
 /// A queue between threads. Consumers sleep while it is empty.
 final class WorkQueue<Item: Sendable>: @unchecked Sendable {
+  /// A consumer that has waited this long gives up the memory that is cached for it.
+  private static var restSeconds: Int { 3 }
+
   // The mutex guards `items` and `isClosed`; it must not move.
   private let mutex = UnsafeMutablePointer<pthread_mutex_t>.allocate(capacity: 1)
   private let condition = UnsafeMutablePointer<pthread_cond_t>.allocate(capacity: 1)
@@ -62,9 +66,19 @@ final class WorkQueue<Item: Sendable>: @unchecked Sendable {
     defer { pthread_mutex_unlock(mutex) }
     while items.isEmpty {
       if isClosed { return nil }
-      pthread_cond_wait(condition, mutex)
+      waitForSignal()
     }
     return take(&items)
+  }
+
+  /// Call it with the mutex locked. May return without a signal.
+  private func waitForSignal() {
+    var rest = timespec(tv_sec: time(nil) + Self.restSeconds, tv_nsec: 0)
+    guard pthread_cond_timedwait(condition, mutex, &rest) == ETIMEDOUT else { return }
+    pthread_mutex_unlock(mutex)
+    flushThreadCache()
+    pthread_mutex_lock(mutex)
+    if items.isEmpty, !isClosed { pthread_cond_wait(condition, mutex) }
   }
 
   /// Closes the queue. Consumers end after taking the remaining items.

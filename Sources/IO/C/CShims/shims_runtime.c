@@ -57,6 +57,12 @@ int newswire_accept(int fd) {
   return connection < 0 ? -errno : connection;
 }
 
+extern int mallctl(const char *name, void *old, size_t *old_size, void *new, size_t new_size) __attribute__((weak));
+
+void newswire_flush_thread_cache(void) {
+  if (mallctl) mallctl("thread.tcache.flush", NULL, NULL, NULL, 0);
+}
+
 void newswire_name_thread(const char *name) {
   char short_name[16];
   strncpy(short_name, name, sizeof short_name - 1);

@@ -162,6 +162,7 @@ final class BrokerLane {
     produceSpares.removeAll()
     replicationSpares = ReplicationSpares()
     readAhead.rest(at: loop.now)
+    flushThreadCache()
   }
 
   /// Notes how many bytes of a replica would have to be read after a crash; `before` is the number noted last.

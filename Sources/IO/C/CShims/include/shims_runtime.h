@@ -27,6 +27,9 @@ void newswire_yield_to_others(void);
 /// Names the calling thread (at most 15 characters are kept).
 void newswire_name_thread(const char *name);
 
+/// Gives jemalloc back the freed memory that it keeps for the calling thread. Does nothing with another allocator.
+void newswire_flush_thread_cache(void);
+
 /// Gets the numeric host, as text, and the port. 0 on success, negative errno on failure.
 int newswire_peer_address(int fd, char *host, size_t host_size, int *port);
 int newswire_local_address(int fd, char *host, size_t host_size, int *port);
