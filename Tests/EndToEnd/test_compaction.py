@@ -1,9 +1,7 @@
 """Compacted topics as a client sees them: a reader ends up with the latest value of each key."""
 
 import json
-import os
 import random
-import signal
 import time
 
 import grpc
@@ -161,10 +159,8 @@ def test_brokers_killed_while_they_clean_lose_nothing(cluster, name):
     for round_number in range(6):
         writer.write(40)
         victim = f"broker-{1 + round_number % 3}"
-        before = cluster.pid(victim)
         time.sleep(0.05 * round_number)
-        os.kill(before, signal.SIGKILL)
-        until("another process", lambda: cluster.pid(victim) not in (None, before), seconds=60)
+        cluster.restart(victim)
     until("the whole cluster at work", cluster.is_serving, seconds=60)
     writer.write(40)
     cleaned(cluster, name, writer.count // 2)
@@ -196,9 +192,7 @@ def test_groups_go_on_when_their_offsets_are_compacted(cluster, name):
         return held and all(log.compaction.cleaned_end_offset > 0 and log.size_bytes < 40 << 20 for log in held)
 
     until("the offsets' log is cleaned and small", are_clean, seconds=90)
-    before = cluster.pid("group-coordinator-1")
-    os.kill(before, signal.SIGKILL)
-    until("another process", lambda: cluster.pid("group-coordinator-1") not in (None, before), seconds=60)
+    cluster.restart("group-coordinator-1")
     answer = again(cluster.groups().FetchOffsets, groups.FetchOffsetsRequest(group=group))
     assert len(answer.offsets) == partitions
     assert all(found.metadata.startswith(f"{rounds - 1} ") for found in answer.offsets)

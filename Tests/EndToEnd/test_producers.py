@@ -1,9 +1,7 @@
 """Idempotent producers: repeated records are written once, whatever happens to the broker."""
 
-import os
 import queue
 import random
-import signal
 import time
 
 import grpc
@@ -209,9 +207,7 @@ def test_a_broker_that_was_killed_knows_what_it_has_written(mortal, name):
     for _ in range(3):
         requests = [producer.next(b"%d" % (len(written) + n)) for n in range(5)]
         calls = [mortal.broker().Produce.future(request, timeout=20) for request in requests]
-        before = mortal.pid("broker-1")
-        os.kill(before, signal.SIGKILL)
-        until("another broker", lambda: mortal.pid("broker-1") not in (None, before))
+        mortal.restart("broker-1")
         for call in calls:
             call.exception()
         until("the broker to serve", mortal.is_serving)

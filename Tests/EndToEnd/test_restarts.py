@@ -22,13 +22,6 @@ def cluster(tmp_path_factory):
         yield running
 
 
-def end(cluster, node, how=signal.SIGKILL):
-    """Ends a node's process and waits for its replacement."""
-    before = cluster.pid(node)
-    os.kill(before, how)
-    until(f"another process of {node}", lambda: cluster.pid(node) not in (None, before))
-
-
 def again(call, request):
     """Repeats a call until the node is back, as a client does after a lost connection."""
 
@@ -107,7 +100,7 @@ COMMITTED = {p: (7 + p, f"at {p}") for p in range(3)}
 def test_a_group_is_as_it_was_after_a_restart(cluster, group, node, how):
     """The group coordinator reloads its shards; the broker stores their records."""
     name, member, epoch = group
-    end(cluster, node, how)
+    cluster.restart(node, how)
     assert committed(cluster, name) == {(name, p): place for p, place in COMMITTED.items()}
     answer = beat(cluster, name, name, member, epoch, owned=[0, 1, 2])
     assert answer.member_epoch == epoch, "the member goes on as if nothing had been"
@@ -125,7 +118,7 @@ def test_a_broker_that_comes_back_has_all_that_it_acknowledged(cluster, topic, h
     where = broker.ConsumePartition(topic=topic, partition=0, end=True)
     live = cluster.broker().Consume(broker.ConsumeRequest(partitions=[where]), timeout=30)
     assert next(live).caught_up
-    end(cluster, "broker-1", how)
+    cluster.restart("broker-1", how)
     with pytest.raises(grpc.RpcError) as caught:
         list(live)
     assert caught.value.code() == grpc.StatusCode.UNAVAILABLE, "a reader is told to begin again"
@@ -148,7 +141,7 @@ def test_records_flow_while_the_coordinator_is_away_and_its_topics_are_there_aga
     writer = threading.Thread(target=write)
     writer.start()
     try:
-        end(cluster, "coordinator-1", how)
+        cluster.restart("coordinator-1", how)
         after = again(cluster.metadata().DescribeTopics, request).topics[0]
     finally:
         done.set()
@@ -168,7 +161,7 @@ def test_whoever_watches_hears_that_a_node_stops(cluster):
     topics = cluster.metadata("broker").WatchTopics(metadata.WatchTopicsRequest(), timeout=30)
     while not next(topics).complete:
         pass
-    end(cluster, "broker-1", signal.SIGTERM)
+    cluster.restart("broker-1", signal.SIGTERM)
     assert next(watch).status == protos.health.HealthCheckResponse.NOT_SERVING
     with pytest.raises(grpc.RpcError) as caught:
         list(topics)
@@ -271,7 +264,7 @@ def test_a_group_coordinator_that_knows_no_metadata_yet_does_not_deny_that_there
     with Cluster(tmp_path) as own:
         suspend(own.pid("coordinator-1"))
         try:
-            end(own, "group-coordinator-1")
+            own.restart("group-coordinator-1")
             until("its refusal", lambda: "has not heard from a coordinator" in refusal(own))
         finally:
             os.kill(own.pid("coordinator-1"), signal.SIGCONT)
@@ -279,7 +272,7 @@ def test_a_group_coordinator_that_knows_no_metadata_yet_does_not_deny_that_there
 
 def test_producers_that_begin_together_share_one_block_of_ids(cluster, topic):
     def ids_after_a_restart(count):
-        end(cluster, "broker-1")
+        cluster.restart("broker-1")
         # Once it takes a write, it is registered.
         produce(cluster, topic, b"v")
         calls = [cluster.broker().AllocateProducer.future(broker.AllocateProducerRequest(), timeout=20) for _ in range(count)]

@@ -155,6 +155,12 @@ class Cluster:
         finally:
             self.kill_all()
 
+    def restart(self, node, how=signal.SIGKILL):
+        """Ends a node's process and waits for its replacement."""
+        before = self.pid(node)
+        os.kill(before, how)
+        until(f"another process of {node}", lambda: self.pid(node) not in (None, before), 60)
+
     def kill_all(self):
         """Kills all remaining processes, the command first so that it restarts nothing."""
         if self.process is not None and self.process.poll() is None:
