@@ -158,6 +158,10 @@ bench-compaction: build ## measure a topic with 100 million keys being compacted
 torture: build ## lose brokers, networks and disks at random under load, and check every promise (MINUTES=10)
 	NEWSWIRE_TORTURE_SECONDS=$$(( $(or $(MINUTES),10) * 60 )) $(PYTEST) -s Tests/Torture
 
+.PHONY: races
+races: deps ## look for data races with ThreadSanitizer (TESTS="Tests/CommandLine -k produce")
+	@Tests/Races/run $(TESTS)
+
 .PHONY: fuzz
 fuzz: deps ## fuzz every decoder at the border (MINUTES=N in all, or TARGET=NAME alone)
 	@Tests/Fuzz/run $(or $(MINUTES),17) $(TARGET)
