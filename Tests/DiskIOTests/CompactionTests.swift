@@ -109,7 +109,7 @@ struct CompactionTests {
     let slow = Self.compactor(bytesPerSecond: 100_000)
     defer { slow.stop() }
     async let cleaning = Self.compact(log, by: slow)
-    while try await log.get({ $0.compactionRun == nil }) { try await Task.sleep(for: .milliseconds(5)) }
+    try await until("a cleaning") { try await log.get { $0.compactionRun != nil } }
     let size = try await log.get { log in
       log.configuration.compaction = nil
       return log.sizeInBytes

@@ -127,11 +127,9 @@ struct FaultTests {
     let content = try batch(1, bytes: 70_000)
     let outcomes = try await withThrowingTaskGroup(of: TestLog.Outcome?.self) { [logs] group in
       group.addTask { await logs[0].appendEach([content], sync: .immediately).first }
-      while held.changedCount == 0 { try await Task.sleep(for: .milliseconds(2)) }
+      try await until("a call that hangs") { held.changedCount > 0 }
       for log in logs.dropFirst() { group.addTask { await log.appendEach([content], sync: .immediately).first } }
-      while try await logs[0].get({ $0.waitingBytes }) < 8 * content.count {
-        try await Task.sleep(for: .milliseconds(2))
-      }
+      try await until("all writes") { try await logs[0].get { $0.waitingBytes } >= 8 * content.count }
       held.end()
       return try await group.reduce(into: []) { $0.append($1) }
     }

@@ -332,7 +332,7 @@ struct JournalTests {
     for _ in 1..<13 { _ = try await log.append([content]) }
     #expect(begun.seenCount == 0)
     _ = try await log.append([content])
-    while begun.seenCount == 0 { try await Task.sleep(for: .milliseconds(1)) }
+    try await until("the write-back") { begun.seenCount > 0 }
     begun.end()
     let broken = Fault(.broken, "\(bench.path)/*.log", calls: faulty_sync)
     defer { broken.end() }
@@ -379,7 +379,7 @@ struct JournalTests {
       }
     }
     for log in logs {
-      while try await log.get({ $0.syncedEndOffset }) == .zero { try await Task.sleep(for: .milliseconds(1)) }
+      try await until("the sync") { try await log.get { $0.syncedEndOffset } != .zero }
       #expect(try await log.read(0) == stamped(content, 0))
     }
     #expect(syncs.seenCount == 16)

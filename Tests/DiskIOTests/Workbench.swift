@@ -144,11 +144,11 @@ func stamped(_ batch: [UInt8], _ offset: Int64, epoch: Int32 = 0) -> [UInt8] {
 
 /// Waits until `isSo`, and records an issue if that takes too long.
 func until(_ what: String, _ isSo: () async throws -> Bool) async throws {
-  for _ in 0..<4000 {
+  for _ in 0..<12_000 {
     if try await isSo() { return }
     try await Task.sleep(for: .milliseconds(5))
   }
-  Issue.record("not within 20 seconds: \(what)")
+  Issue.record("not within a minute: \(what)")
 }
 
 /// The number of files below `path` that this process has open, including deleted ones.
