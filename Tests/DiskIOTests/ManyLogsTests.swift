@@ -109,7 +109,7 @@ struct ManyLogsTests {
     for log in logs { _ = try await log.append([batch(2)], sync: .never) }
     try await logs[0].get { _ in for log in logs { log.bound.value.takeCheckpoint() } }
     for log in logs {
-      try await until("the checkpoint") { try await log.get { !$0.isCheckpointing } }
+      try await until("the checkpoint", seconds: 60) { try await log.get { !$0.isCheckpointing } }
     }
   }
 
@@ -181,7 +181,7 @@ struct ManyLogsTests {
         return TestLog(LoopBound(log, on: bench.loop))
       }
     }
-    try await until("an outcome for every write") { try await logs[0].get { $0.waitingBytes == 0 } }
+    try await until("an outcome for every write", seconds: 60) { try await logs[0].get { $0.waitingBytes == 0 } }
     syncs.end()
     #expect(syncs.seenCount > 0 && syncs.seenCount < 20)
     for log in logs { #expect(try await log.get { $0.syncedEndOffset } == Offset(4)) }

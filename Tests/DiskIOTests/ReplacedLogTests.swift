@@ -184,12 +184,12 @@ struct ReplacedLogTests {
     _ = try await log.append((0..<40).map { _ in try batch(2, bytes: 50) })
     let full = Fault(.full, "\(bench.path)*/manifest*", times: .max)
     _ = try await log.answers { log, completion in log.truncate(to: Offset(10), completion: completion) }
-    try await until("the failure") { try await log.get { $0.state != .open } }
+    try await until("the failure", seconds: 30) { try await log.get { $0.state != .open } }
     #expect(try await log.get { if case .stalled = $0.state { true } else { false } })
     full.end()
     let held = Fault(.held, "\(bench.path)*", times: .max)
     try await log.get { $0.mend() }
-    try await until("a call that hangs") { held.changedCount > 0 }
+    try await until("a call that hangs", seconds: 30) { held.changedCount > 0 }
     let order = WorkQueue<String>()
     try await log.get { log in log.close { _ in _ = order.append(["the log was closed"]) } }
     _ = order.append(["the disk went on"])
@@ -210,7 +210,7 @@ struct ReplacedLogTests {
     let writes = Fault(.full, "\(bench.path)/*", calls: faulty_write, times: .max)
     let cuts = Fault(.full, "\(bench.path)/*", calls: faulty_truncate, times: .max)
     await #expect(throws: LogFailure.self) { _ = try await log.append([batch()]) }
-    try await until("20 failed cuts") { cuts.changedCount >= 20 }
+    try await until("20 failed cuts", seconds: 30) { cuts.changedCount >= 20 }
     #expect(cuts.changedCount >= 20 && began.duration(to: .now) > .milliseconds(4) * cuts.changedCount)
     #expect { try folder.probeRoom() } throws: { ($0 as? LogFailure)?.reason == .diskFull }
     writes.end()

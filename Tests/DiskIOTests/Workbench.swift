@@ -143,12 +143,12 @@ func stamped(_ batch: [UInt8], _ offset: Int64, epoch: Int32 = 0) -> [UInt8] {
 }
 
 /// Waits until `isSo`, and records an issue if that takes too long.
-func until(_ what: String, _ isSo: () async throws -> Bool) async throws {
-  for _ in 0..<12_000 {
+func until(_ what: String, seconds: Int = 20, _ isSo: () async throws -> Bool) async throws {
+  for _ in 0..<200 * seconds {
     if try await isSo() { return }
     try await Task.sleep(for: .milliseconds(5))
   }
-  Issue.record("not within a minute: \(what)")
+  Issue.record("not within \(seconds) seconds: \(what)")
 }
 
 /// The number of files below `path` that this process has open, including deleted ones.

@@ -160,7 +160,7 @@ def test_brokers_killed_while_they_clean_lose_nothing(cluster, name):
         writer.write(40)
         victim = f"broker-{1 + round_number % 3}"
         time.sleep(0.05 * round_number)
-        cluster.restart(victim)
+        cluster.restart(victim, seconds=60)
     until("the whole cluster at work", cluster.is_serving, seconds=60)
     writer.write(40)
     cleaned(cluster, name, writer.count // 2)
@@ -192,7 +192,7 @@ def test_groups_go_on_when_their_offsets_are_compacted(cluster, name):
         return held and all(log.compaction.cleaned_end_offset > 0 and log.size_bytes < 40 << 20 for log in held)
 
     until("the offsets' log is cleaned and small", are_clean, seconds=90)
-    cluster.restart("group-coordinator-1")
+    cluster.restart("group-coordinator-1", seconds=60)
     answer = again(cluster.groups().FetchOffsets, groups.FetchOffsetsRequest(group=group))
     assert len(answer.offsets) == partitions
     assert all(found.metadata.startswith(f"{rounds - 1} ") for found in answer.offsets)

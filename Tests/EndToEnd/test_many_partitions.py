@@ -82,7 +82,7 @@ def test_more_partitions_than_open_files(cluster):
     write(cluster, every)
     assert read(cluster) == [1] * PARTITIONS
     assert open_files(cluster) < FILES
-    cluster.restart("broker-1", signal.SIGTERM)
+    cluster.restart("broker-1", signal.SIGTERM, seconds=60)
     until("all partitions", lambda: is_ready(cluster), 60)
     write(cluster, every[::7])
     assert read(cluster) == [2 if number % 7 == 0 else 1 for number in every]

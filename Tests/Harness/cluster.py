@@ -155,11 +155,11 @@ class Cluster:
         finally:
             self.kill_all()
 
-    def restart(self, node, how=signal.SIGKILL):
+    def restart(self, node, how=signal.SIGKILL, seconds=30):
         """Ends a node's process and waits for its replacement."""
         before = self.pid(node)
         os.kill(before, how)
-        until(f"another process of {node}", lambda: self.pid(node) not in (None, before), 60)
+        until(f"another process of {node}", lambda: self.pid(node) not in (None, before), seconds)
 
     def kill_all(self):
         """Kills all remaining processes, the command first so that it restarts nothing."""
