@@ -4,9 +4,8 @@ import os
 from pathlib import Path
 
 from Harness import kafka
-from Harness.admin import again
 from Harness.cluster import Cluster
-from Harness.records import is_written
+from Harness.records import consume_again, is_written
 from Harness.stubs import broker
 from Torture.ailing import AilingDisk
 
@@ -29,7 +28,7 @@ def read(cluster):
     """For each partition, which of the values it has."""
     request = broker.ConsumeRequest(partitions=[dict(topic="t", beginning=True)], until_end=True)
     found = [[] for _ in range(PARTITIONS)]
-    for answer in again(lambda *rest, **options: list(cluster.broker().Consume(*rest, **options)), request):
+    for answer in consume_again(cluster, request):
         assert not answer.HasField("error"), answer.error
         found[answer.partition] += [VALUES.index(record.value) for record in answer.records]
     return found

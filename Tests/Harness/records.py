@@ -32,14 +32,18 @@ def read_answers(cluster, topic, form=types.RECORDS_FORM_STRUCTURED, max_bytes=0
     return list(cluster.broker().Consume(request, timeout=20))
 
 
+def consume_again(cluster, request, number=1):
+    """All answers of a `Consume` call, which is repeated from the start if its connection is lost."""
+    return again(lambda *rest, **options: list(cluster.broker(number).Consume(*rest, **options)), request)
+
+
 def read_records(cluster, topic, offset=None, number=1):
     """Every record from an offset, or from the beginning."""
     where = broker.ConsumePartition(topic=topic, partition=0)
     if offset is not None:
         where.offset = offset
     request = broker.ConsumeRequest(partitions=[where], until_end=True)
-    answers = again(lambda *rest, **options: list(cluster.broker(number).Consume(*rest, **options)), request)
-    return [record for answer in answers for record in answer.records]
+    return [record for answer in consume_again(cluster, request, number) for record in answer.records]
 
 
 class Numbered:
