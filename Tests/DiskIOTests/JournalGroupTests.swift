@@ -48,6 +48,17 @@ struct JournalGroupTests {
     #expect(group.pieces.map(\.bytes) == [116..<126, 126..<131])
   }
 
+  @Test("with a piece that would end beyond the largest number is none")
+  func farPosition() {
+    let slice = ByteSlice(Array("some bytes".utf8))
+    var parts = WriteParts()
+    parts.append(slice)
+    let place = JournalPlace(partition: Workbench.partition(0), segment: SegmentID(.zero))
+    let piece = JournalPiece(place: place, position: .max - 5, bytes: parts)
+    let bytes = withExtendedLifetime(slice) { Self.laid([piece], epoch: 1) }
+    #expect(bytes.withUnsafeBytes { JournalGroup($0) } == nil)
+  }
+
   @Test("that is cut short or has one wrong bit is none")
   func damage() {
     let slice = ByteSlice(Array("some bytes".utf8))

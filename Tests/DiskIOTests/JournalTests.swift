@@ -291,6 +291,37 @@ struct JournalTests {
     #expect(try await again.get { $0.logEndOffset } == Offset(Int64(count)))
   }
 
+  @Test("takes longer turns with many logs, and restores each of them with one write for each of its files")
+  func manyLogs() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    var logs: [TestLog] = []
+    for index: Int32 in 0..<500 { logs.append(try await bench.open(folder, index)) }
+    let content = try batch(1, bytes: 3000)
+    var rounds = 0
+    while try journals(of: bench).allSatisfy({ $0.size <= 8 << 20 }) {
+      try #require(rounds < 50)
+      for first in stride(from: 0, to: logs.count, by: 100) {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+          for log in logs[first..<first + 100] { group.addTask { _ = try await log.append([content]) } }
+          try await group.waitForAll()
+        }
+      }
+      rounds += 1
+    }
+    // The last three rounds are in the longer file even if each batch took a block of it.
+    let sizes = try logFiles(of: bench.path).map { ($0, (rounds - 3) * content.count) }
+    let next = try withoutPower(bench, sizes: Dictionary(uniqueKeysWithValues: sizes))
+    defer { next.stop() }
+    let writes = Fault(.none, "\(next.path)/*.log", calls: faulty_write)
+    let again = try next.folder()
+    writes.end()
+    #expect((logs.count...2 * logs.count).contains(writes.seenCount) && !again.hasLostWrites)
+    let expected = (0..<Int64(rounds)).flatMap { stamped(content, $0) }
+    for index: Int32 in 0..<500 { #expect(try await next.open(again, index).read(0) == expected) }
+  }
+
   @Test("has files of their whole length where much is written, and loses nothing on the way there")
   func wholeLength() async throws {
     let bench = try Workbench()

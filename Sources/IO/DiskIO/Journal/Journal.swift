@@ -28,6 +28,8 @@ final class Journal: Sendable {
     var canPassCache = true
     /// `short` means that the disk has no space to spare for the whole file.
     var length = Length.growing
+    /// How large the file may become, considering the disk's free space.
+    var bytesMax = Journal.turnBytes.lowerBound
     /// Random, so that neither a client's records nor a flipped bit can name it.
     var epoch = UInt64.random(in: .min ... .max)
     /// The position of the next group.
@@ -39,6 +41,11 @@ final class Journal: Sendable {
     /// The files that a replay would write to.
     var places: Set<JournalPlace> = []
     var link = LinkWatch()
+
+    /// True if the other file should take over before `size` more bytes are written.
+    func isFull(before size: Int) -> Bool {
+      end + size > min(max(places.count * Journal.turnBytesPerLog, Journal.turnBytes.lowerBound), bytesMax)
+    }
   }
 
   private struct State {
@@ -66,8 +73,10 @@ final class Journal: Sendable {
     }
   }
 
-  /// The size at which the other file takes over.
-  private static let bytesMax = 8 << 20
+  /// The size at which the other file takes over. The least is allocated ahead.
+  private static let turnBytes = (8 << 20)...(64 << 20)
+  /// Each turn costs a write to every log that it covers, however little that has got. So turns last longer with more logs.
+  private static let turnBytesPerLog = 32 << 10
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
   private static let growingBytes = 256 << 10
   /// Groups up to this size always go to the journal.
@@ -195,7 +204,7 @@ final class Journal: Sendable {
   /// has.
   private func makeRoom(_ size: Int, _ state: inout State) -> Bool {
     let (last, next) = (state.current, 1 - state.current)
-    let isFull = state.halves[last].end + size > Self.bytesMax
+    let isFull = state.halves[last].isFull(before: size)
     guard isFull || (state.halves[last].length == .growing && state.halves[next].length == .whole) else { return true }
     let isBusy = state.halves[next].isBeingCleared || state.halves[next].length == .beingWritten
     guard state.halves[next].isSettled, !isBusy else { return !isFull }
@@ -250,23 +259,25 @@ final class Journal: Sendable {
 
   private func lengthen(_ half: Int, _ path: String) {
     let outcome = Result { () throws(LogFailure) in
-      // Only if the file takes less than a hundredth of the free space.
-      guard try SystemCalls.space(of: folder).free / 100 > Self.bytesMax else { return Length.short }
+      // The file may take a hundredth of the free space.
+      let (room, length) = (try SystemCalls.space(of: folder).free / 100, Self.turnBytes.lowerBound)
+      guard room > length else { return (Length.short, length) }
       // A separate descriptor, so that a thread clearing the file meanwhile also sees write-back errors.
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
       let zeros = [UInt8](repeating: 0, count: Self.growingBytes)
       // What is there stays: zeros in front of a group are a sign of rot.
       let start = try SystemCalls.size(path) ?? 0
-      for position in stride(from: start, to: Self.bytesMax, by: zeros.count) where !state.withLock({ $0.isOver }) {
-        try SystemCalls.write(descriptor, Array(zeros.prefix(Self.bytesMax - position)), at: position, file: path)
+      for position in stride(from: start, to: length, by: zeros.count) where !state.withLock({ $0.isOver }) {
+        try SystemCalls.write(descriptor, Array(zeros.prefix(length - position)), at: position, file: path)
         try SystemCalls.syncData(descriptor, file: path)
       }
-      return .whole
+      return (.whole, min(room, Self.turnBytes.upperBound))
     }
     state.withLock { state in
       switch outcome {
-      case .success(let length): state.halves[half].length = length
+      case .success(let (length, bytesMax)):
+        (state.halves[half].length, state.halves[half].bytesMax) = (length, bytesMax)
       case .failure(let failure):
         state.halves[half].length = .short
         if !failure.isPassing { state.failure = failure }

@@ -105,7 +105,7 @@ struct JournalGroup {
     for head in stride(from: Self.headBytes, to: end, by: Self.pieceBytes) {
       let position = bytes.bigEndian(Int64.self, at: head + 32)
       let count = Int(bytes.bigEndian(UInt32.self, at: head + 40))
-      guard position >= 0, count <= length - end else { return nil }
+      guard position >= 0, count <= length - end, position <= .max - Int64(count) else { return nil }
       let topic = TopicID(high: bytes.bigEndian(UInt64.self, at: head), low: bytes.bigEndian(UInt64.self, at: head + 8))
       let partition = PartitionIndex(bytes.bigEndian(Int32.self, at: head + 16))
       let segment = SegmentID(

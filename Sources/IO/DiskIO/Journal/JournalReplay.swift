@@ -28,37 +28,44 @@ enum JournalReplay {
     try SystemCalls.syncFolder(folder)
   }
 
-  /// Receives the bytes of a piece, its file, and its position there.
-  private typealias Visitor = (UnsafeRawBufferPointer, JournalPlace, Int) throws(LogFailure) -> Void
-
-  private static func replay(_ paths: [String], in folder: String) throws(LogFailure) {
-    var (hasRotted, hasSkipped) = (false, false)
-    func replayAll() throws(LogFailure) {
-      hasSkipped = false
-      for path in paths {
-        let isRotten = try forEachPiece(in: path) { bytes, place, position throws(LogFailure) in
-          if try !write(bytes, place, position, in: folder) { hasSkipped = true }
-        }
-        hasRotted = hasRotted || isRotten
-      }
-    }
-    try replayAll()
-    // A log may have pieces in both files of a journal, and nothing says which is older.
-    if hasSkipped { try replayAll() }
-    // A piece that still finds no place proves that synced bytes before it are gone.
-    if hasRotted || hasSkipped { close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT)) }
+  /// What is wrong with a journal's file.
+  private struct Findings {
+    var hasRotted = false
+    /// True if a piece would have left a hole, with which its log could not be opened at all.
+    var hasSkipped = false
   }
 
-  /// Visits the pieces of a file's intact groups. Returns true if other groups have rotted.
-  private static func forEachPiece(in path: String, _ visit: Visitor) throws(LogFailure) -> Bool {
-    guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return false }
+  private static func replay(_ paths: [String], in folder: String) throws(LogFailure) {
+    func replayAll() throws(LogFailure) -> [Findings] {
+      try paths.map { (path) throws(LogFailure) in try replay(path, in: folder) }
+    }
+    var findings = try replayAll()
+    // A log may have pieces in both files of a journal, and nothing says which is older.
+    if findings.contains(where: \.hasSkipped) { findings = try replayAll() }
+    // A piece that still finds no place proves that synced bytes before it are gone.
+    guard findings.contains(where: { $0.hasRotted || $0.hasSkipped }) else { return }
+    close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT))
+  }
+
+  /// Writes the pieces of a file's intact groups. There can be hundreds of thousands, so adjacent ones are joined.
+  private static func replay(_ path: String, in folder: String) throws(LogFailure) -> Findings {
+    guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return Findings() }
     let outcome = bytes.withUnsafeBytes { bytes in
-      Result { () throws(LogFailure) in try forEachPiece(in: bytes, visit) }
+      var runs: [JournalPlace: [Run]] = [:]
+      let hasRotted = forEachPiece(in: bytes) { runs[$1, default: []].add($0, at: $2) }
+      return Result { () throws(LogFailure) in
+        var findings = Findings(hasRotted: hasRotted)
+        for (place, runs) in runs where try !write(runs, to: place, in: folder) { findings.hasSkipped = true }
+        return findings
+      }
     }
     return try outcome.get()
   }
 
-  private static func forEachPiece(in bytes: UnsafeRawBufferPointer, _ visit: Visitor) throws(LogFailure) -> Bool {
+  /// Passes the bytes of each piece, its file, and its position there to `visit`. Returns true if groups have rotted.
+  private static func forEachPiece(
+    in bytes: UnsafeRawBufferPointer, _ visit: (UnsafeRawBufferPointer, JournalPlace, Int) -> Void
+  ) -> Bool {
     guard var epoch = JournalGroup.claimedEpoch(bytes) else { return false }
     let isHeadLost = !JournalGroup.hasHead(bytes)
     var position = 0
@@ -76,24 +83,44 @@ enum JournalReplay {
         position += JournalGroup.blockBytes
         continue
       }
-      for piece in group.pieces { try visit(rest.part(piece.bytes), piece.place, piece.position) }
+      for piece in group.pieces { visit(rest.part(piece.bytes), piece.place, piece.position) }
       position += group.size
       intactEnd = position
     }
     return hasRotted
   }
 
-  /// Returns false if the piece would leave a hole, with which the log could not be opened at all.
-  private static func write(
-    _ bytes: UnsafeRawBufferPointer, _ place: JournalPlace, _ position: Int, in folder: String
-  ) throws(LogFailure) -> Bool {
+  /// Returns false if a run has been left out, because it lies beyond the file's end.
+  private static func write(_ runs: [Run], to place: JournalPlace, in folder: String) throws(LogFailure) -> Bool {
     let path = "\(folder)/\(place.partition)/\(LogFile.records(place.segment).name)"
     // The file has since been deleted, with its log or by retention.
-    guard let size = try SystemCalls.size(path) else { return true }
-    guard position <= size else { return false }
+    guard var size = try SystemCalls.size(path) else { return true }
     let descriptor = try SystemCalls.open(path, flags: 0)
     defer { close(descriptor) }
-    try SystemCalls.write(descriptor, bytes, at: position, file: path)
-    return true
+    var isComplete = true
+    for var run in runs {
+      guard run.position <= size else {
+        isComplete = false
+        continue
+      }
+      size = max(size, run.end)
+      try run.bytes.write(descriptor, upTo: run.bytes.count, at: run.position, file: path) { _ in }
+    }
+    return isComplete
+  }
+}
+
+/// Pieces that lie one behind the other in a log's file.
+private struct Run {
+  let position: Int
+  var bytes = WriteParts()
+
+  var end: Int { position + bytes.count }
+}
+
+extension [Run] {
+  fileprivate mutating func add(_ bytes: UnsafeRawBufferPointer, at position: Int) {
+    if last?.end != position { append(Run(position: position)) }
+    self[count - 1].bytes.append(bytes)
   }
 }
