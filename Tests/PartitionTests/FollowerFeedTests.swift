@@ -338,6 +338,20 @@ struct FollowerFeedTests {
     #expect(fifthOutcome == [])
   }
 
+  @Test("tells the high watermarks of many partitions in rounds, two for each pause")
+  func watermarksInRounds() {
+    var bench = FeedBench()
+    for partition: Int32 in 0..<10 { bench.agree(place(partition), end: 0) }
+    var rounds: [[Int32]] = []
+    for step: Int32 in 0...10 {
+      bench.now = Instant(0) + .seconds(1) + .microseconds(500) * Int(step)
+      if step < 10 { bench.grow(place(step), to: 0, watermark: 1) }
+      let effects = bench.turn()
+      if effects.told.isEmpty { #expect(effects.wakes.count == 1) } else { rounds.append(effects.told) }
+    }
+    #expect(rounds == [[0], [1, 2, 3, 4, 5], [6, 7, 8, 9]])
+  }
+
   @Test("costs one message for many batches whose watermarks come one by one")
   func watermarksWhileBatchesFlow() {
     var bench = FeedBench()

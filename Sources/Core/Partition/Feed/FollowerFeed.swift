@@ -9,7 +9,8 @@ public import Model
 ///   on its leader at the quota's rate, however fast the log grows.
 /// - A new high watermark goes out with the next batches. If there are none, it is sent on its own after a pause, once
 ///   the follower holds everything sent before. So it costs no extra message while batches flow, and messages to a
-///   hanging follower do not pile up.
+///   hanging follower do not pile up. Such messages go out in rounds, at most two per pause, so that hundreds of
+///   partitions do not wake the follower one by one.
 public struct FollowerFeed: Sendable {
   /// How much to send, and how often.
   public struct Limits: Hashable, Sendable {
@@ -49,6 +50,9 @@ public struct FollowerFeed: Sendable {
 
     var canRead: Bool { reading == nil && credit > 0 && position < news.writtenEndOffset }
     var hasNews: Bool { news.highWatermark != told.highWatermark || news.logStartOffset != told.logStartOffset }
+    /// Pending batches will carry the news. Nothing else is sent until the follower holds what was sent before, which
+    /// bounds what a hanging follower accumulates.
+    var needsTelling: Bool { hasNews && underWay == 0 }
 
     /// Returns how many of the bytes only make up for the log's growth, and so are exempt from the quota.
     mutating func spare(records: Int64, bytes: Int) -> Int {
@@ -65,6 +69,10 @@ public struct FollowerFeed: Sendable {
   private var catchUp = TurnQueue()
   /// Partitions with news to send, oldest first.
   private var untold: [TopicPartition] = []
+  /// When the next round of news is due; nil if there is none to send.
+  private var nextRound: Instant?
+  /// The earliest time for it.
+  private var nextRoundMin = Instant(.min)
   private var underWay = 0
   private var lastTurn: UInt64 = 0
 
@@ -154,9 +162,10 @@ public struct FollowerFeed: Sendable {
       entry.queue = entry.news.isCatchingUp ? .catchUp : .live
       if entry.news.isCatchingUp { catchUp.append(place) } else { live.append(place) }
     }
-    if entry.hasNews, !entry.awaitsTelling {
+    if entry.needsTelling, !entry.awaitsTelling {
       entry.awaitsTelling = true
       untold.append(place)
+      planRound(at: entry.sentAt + limits.newsPause)
     }
     entries[place] = entry
   }
@@ -175,7 +184,8 @@ public struct FollowerFeed: Sendable {
       guard let place = catchUp.popFirst() else { break }
       quota.take(read(place, .catchUp, into: &effects))
     }
-    tellNews(now, into: &effects)
+    if let nextRound, nextRound <= now { tellNews(now, into: &effects) }
+    if let nextRound { effects.append(.wake(at: nextRound)) }
   }
 
   /// Requests a read of the partition's batches and returns the number of bytes reserved for it.
@@ -194,21 +204,20 @@ public struct FollowerFeed: Sendable {
     return bytes
   }
 
+  private mutating func planRound(at due: Instant) { nextRound = max(min(nextRound ?? due, due), nextRoundMin) }
+
   private mutating func tellNews(_ now: Instant, into effects: inout [FeedEffect]) {
-    guard !untold.isEmpty else { return }
+    (nextRound, nextRoundMin) = (nil, now + limits.newsPause / 2)
     var laterCount = 0
-    var next: Instant?
     for index in untold.indices {
       let place = untold[index]
       guard var entry = entries[place], entry.awaitsTelling else { continue }
       let due = entry.sentAt + limits.newsPause
-      // Pending batches will carry the news. Nothing else is sent until the follower holds what was sent before, which
-      // bounds what a hanging follower accumulates.
-      if entry.hasNews, entry.underWay == 0 {
+      if entry.needsTelling {
         guard due <= now else {
           untold[laterCount] = place
           laterCount += 1
-          next = min(next ?? due, due)
+          planRound(at: due)
           continue
         }
         entry.told = entry.news
@@ -219,6 +228,5 @@ public struct FollowerFeed: Sendable {
       entries[place] = entry
     }
     untold.removeLast(untold.count - laterCount)
-    if let next { effects.append(.wake(at: next)) }
   }
 }
