@@ -105,6 +105,28 @@ struct LogTailTests {
     try await log.close()
   }
 
+  @Test("small batches are kept for a follower while it reads few at a time")
+  func follower() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    let content = try batch(1, bytes: 1000)
+    /// Appends batches and reads them as a follower does, which never asks at the end.
+    func areInMemory(_ count: Int) async throws -> Bool {
+      let start = try await log.append([[UInt8]](repeating: content, count: count))[0].baseOffset
+      let answer = try await log.get {
+        try $0.read(from: start, bytesMax: 1 << 20, below: $0.writtenEndOffset, by: .follower)
+      }
+      guard case .read(let read) = answer, let bytes = read.batches.slice else { return false }
+      #expect(bytes.array == (start.rawValue..<read.nextOffset.rawValue).flatMap { stamped(content, $0) })
+      return true
+    }
+    var found: [Bool] = []
+    for count in [1, 1, 1, 100, 1, 1] { found.append(try await areInMemory(count)) }
+    #expect(found == [false, true, true, false, false, true])
+    try await log.close()
+  }
+
   @Test("large batches stay until they are acknowledged, and are no longer copied for consumers that fall behind")
   func largeInFlight() async throws {
     let bench = try Workbench()

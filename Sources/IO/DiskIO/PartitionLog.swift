@@ -60,7 +60,6 @@ public final class PartitionLog {
   private var writer: LogWriter?
   /// The operations of this tick, if there are any.
   private var handover: Handover?
-  var effects: [LogEffect] = []
   var compaction = CompactionTrack()
   private var syncedWaiters: [Waiter] = []
   private var writtenWaiters: [Waiter] = []
@@ -101,9 +100,9 @@ public final class PartitionLog {
     return place.segment == end.segment ? end.position - place.position : end.position
   }
   /// The end of what survives a power failure.
-  public var syncedEndOffset: Offset { log.ends.syncedEndOffset }
+  public var syncedEndOffset: Offset { ends.syncedEndOffset }
   /// The log's start and end offsets.
-  public var ends: LogEnds { log.ends }
+  public var ends: LogEnds { inPlace(&log) { $0.ends } }
   /// The leader epochs of the log's batches.
   public var epochs: LeaderEpochHistory { log.epochs }
   /// The parts of the log's state that a partition needs for its decisions.
@@ -177,14 +176,15 @@ public final class PartitionLog {
       preconditionFailure("an append of a batch that was not validated: \(error)")
     }
     precondition(header.sizeInBytes == batch.count, "an append of something that is not one batch")
-    let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &effects)
+    let place = decide(head: head, body: body) {
+      $0.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &$1)
+    }
     RecordBatchStamp.stamp(bytes, baseOffset: place.offset, leaderEpoch: leaderEpoch)
     tail.append(
       UnsafeRawBufferPointer(bytes), body, at: place, nextOffset: log.logEndOffset, layout: log.layout,
       highWatermark: log.highWatermark)
     let counted = isCopy ? batch.count : Self.waitingBytes(of: batch)
     backlog.add(counted)
-    ask(head: head, body: body)
     handover?.sizeInBytes += counted
     // The writer keeps a file open until it is synced.
     if sync == .soon || sync == .never && files.areCrowded { syncSoon() }
@@ -206,8 +206,7 @@ public final class PartitionLog {
   /// Syncs everything that has been appended.
   public func syncNow() {
     isSyncComing = false
-    log.sync(into: &effects)
-    ask()
+    decide { $0.sync(into: &$1) }
   }
 
   private func checkOpen() throws(LogFailure) {
@@ -234,9 +233,8 @@ public final class PartitionLog {
       return syncNow()
     }
     guard offset > log.ends.settledStartOffset else { return completion(.success(())) }
-    log.deleteRecords(before: offset, now: wallClock(), into: &effects)
+    decide { $0.deleteRecords(before: offset, now: wallClock(), into: &$1) }
     startWaiters.append(Waiter(offset: offset, completion: completion))
-    ask()
     owner?.logProgressed(nil)
   }
 
@@ -247,14 +245,15 @@ public final class PartitionLog {
   public func applyRetention(now: Timestamp, highWatermark: Offset) {
     let start = log.logStartOffset
     compaction.hasPutOffRetention = compaction.breakOff != nil
-    if !compaction.hasPutOffRetention {
-      log.applyRetention(now: now, highWatermark: min(highWatermark, log.syncedEnd.offset), into: &effects)
+    decide { log, effects in
+      if !compaction.hasPutOffRetention {
+        log.applyRetention(now: now, highWatermark: min(highWatermark, log.syncedEnd.offset), into: &effects)
+      }
+      log.takeCheckpoint(into: &effects)
+      // Only what is synced can be deleted, and with `flush=os` nobody else asks for that.
+      if effects.isEmpty { log.sync(into: &effects) }
     }
-    log.takeCheckpoint(into: &effects)
-    // Only what is synced can be deleted, and with `flush=os` nobody else asks for that.
-    if effects.isEmpty { log.sync(into: &effects) }
     tail.rest()
-    ask()
     if log.logStartOffset > start { owner?.logProgressed(nil) }
   }
 
@@ -265,10 +264,7 @@ public final class PartitionLog {
   public var isCheckpointing: Bool { handoversCount > 0 && log.isCheckpointing }
 
   /// Takes a checkpoint if it is worth it.
-  public func takeCheckpoint() {
-    log.takeCheckpoint(into: &effects)
-    ask()
-  }
+  public func takeCheckpoint() { decide { $0.takeCheckpoint(into: &$1) } }
 
   /// Everything before this offset has been acknowledged and will not be truncated. Set by the owner.
   public var highWatermark: Offset {
@@ -316,8 +312,7 @@ public final class PartitionLog {
   private func cut(to point: CutPoint) -> Result<Offset, LogFailure> {
     do { try checkOpen() } catch { return .failure(error) }
     guard point.place.offset < log.logEndOffset else { return .success(log.logEndOffset) }
-    log.truncate(to: point, into: &effects)
-    ask()
+    decide { $0.truncate(to: point, into: &$1) }
     finishWaiters(failure: .closed)
     return .success(log.logEndOffset)
   }
@@ -332,8 +327,7 @@ public final class PartitionLog {
     afterWrites { [weak self] result in
       guard let self, case .success = result else { return completion(result) }
       do throws(LogFailure) { try checkOpen() } catch { return completion(.failure(error)) }
-      log.restart(at: offset, producers: producers, now: now, into: &effects)
-      ask()
+      decide { $0.restart(at: offset, producers: producers, now: now, into: &$1) }
       finishWaiters(failure: .closed)
       completion(.success(()))
     }
@@ -346,10 +340,7 @@ public final class PartitionLog {
   }
 
   /// Retries what a full disk has prevented. Call it periodically.
-  public func mend() {
-    log.mend(into: &effects)
-    ask()
-  }
+  public func mend() { decide { $0.mend(into: &$1) } }
 
   /// True if `mend` has something to do, or may have after another failure.
   public var wantsMending: Bool { log.wantsMending }
@@ -368,9 +359,8 @@ public final class PartitionLog {
       return afterHandovers { [self] in close(completion: completion) }
     }
     guard case .open = log.state else { return closeFiles { completion(.success(())) } }
-    log.close(into: &effects)
+    decide { $0.close(into: &$1) }
     closeWaiter = { [self] result in closeFiles { completion(result) } }
-    ask()
   }
 
   /// Closes a log that is about to be deleted, without making anything durable. Thousands of checkpoints at once would
@@ -396,14 +386,20 @@ public final class PartitionLog {
   // MARK: The disk's answers
 
   /// Installs rebuilt indexes.
-  func install(_ rebuilt: IndexRebuild.Rebuilt) {
-    log.installIndexes(rebuilt, into: &effects)
-    ask()
+  func install(_ rebuilt: IndexRebuild.Rebuilt) { decide { _ = $0.installIndexes(rebuilt, into: &$1) } }
+
+  /// Lets the log decide, and queues the effects. `head` and `body` belong to the only `write` among them.
+  func decide<Outcome>(
+    head: ByteSlice = .empty, body: ByteSlice = .empty, _ decision: (inout SegmentedLog, inout [LogEffect]) -> Outcome
+  ) -> Outcome {
+    let folder = threads.gathering.value
+    defer { folder.effects.empty() }
+    let outcome = decision(&log, &folder.effects)
+    if !folder.effects.isEmpty { queue(folder.effects, head: head, body: body) }
+    return outcome
   }
 
-  /// Queues the collected effects. `head` and `body` belong to the only `write` among them.
-  func ask(head: ByteSlice = .empty, body: ByteSlice = .empty) {
-    guard !effects.isEmpty else { return }
+  private func queue(_ effects: [LogEffect], head: ByteSlice, body: ByteSlice) {
     if self.handover == nil { handoversCount += 1 }
     let handover = self.handover ?? thread.beginHandover(of: self)
     self.handover = handover
@@ -419,7 +415,6 @@ public final class PartitionLog {
         handover.operations.append(DiskOperation(effect: effect, generation: log.generation))
       }
     }
-    effects.removeAll(keepingCapacity: true)
   }
 
   /// Closes the log's files until they are needed again, for instance after a scan of the whole log.
@@ -435,15 +430,11 @@ public final class PartitionLog {
   public var isSheddingEntries: Bool { log.isSheddingEntries }
 
   /// Writes the index entries that would otherwise wait in memory for the next checkpoint.
-  public func shedIndexEntries() {
-    log.shedIndexEntries(into: &effects)
-    ask()
-  }
+  public func shedIndexEntries() { decide { $0.shedIndexEntries(into: &$1) } }
 
   /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while. A log
   /// that has to be synced first tells its owner of that, who then calls this again.
   public func rest() {
-    if effects.isEmpty { effects = [] }
     if writtenWaiters.isEmpty { writtenWaiters = [] }
     if syncedWaiters.isEmpty { syncedWaiters = [] }
     tail.letGo()
@@ -476,13 +467,14 @@ public final class PartitionLog {
   func performed(_ outcomes: [DiskOutcome]) {
     guard !outcomes.isEmpty else { return }
     var failure: LogFailure?
-    for outcome in outcomes {
-      log.handle(outcome.event, generation: outcome.generation, into: &effects)
-      if case .failed(let found) = outcome.event { failure = found }
+    decide { log, effects in
+      for outcome in outcomes {
+        log.handle(outcome.event, generation: outcome.generation, into: &effects)
+        if case .failed(let found) = outcome.event { failure = found }
+      }
+      // A sync that was lost to a full disk has to be requested again.
+      if failure != nil { log.sync(into: &effects) }
     }
-    // A sync that was lost to a full disk has to be requested again.
-    if failure != nil { log.sync(into: &effects) }
-    ask()
     owner?.logProgressed(failure)
     for case .checkpointed(let checkpoint) in outcomes.lazy.map(\.event) { finishStartWaiters(checkpoint) }
     finishWaiters(failure: failure)
@@ -527,3 +519,8 @@ public final class PartitionLog {
     return waiters[..<count]
   }
 }
+
+/// Asks `log` a question without copying it. For a call on a property of an object, the compiler retains each of the
+/// log's lists, in case the property changes meanwhile. With thousands of logs, each is a cache miss.
+@inline(never)
+func inPlace<Answer>(_ log: inout SegmentedLog, _ question: (SegmentedLog) -> Answer) -> Answer { question(log) }

@@ -100,8 +100,7 @@ extension PartitionLog {
   /// Queues the log for compaction if it is due. Call it periodically.
   public func compactIfDue(by compactor: Compactor, now: Timestamp, highWatermark: Offset) {
     guard case .open = log.state, log.configuration.compaction != nil else { return }
-    log.rollForCompaction(now: now, into: &effects)
-    ask()
+    decide { $0.rollForCompaction(now: now, into: &$1) }
     guard !compaction.isAskedFor, compaction.run?.holdsBackNext(at: now) != true,
       compactionDebt(now: now, highWatermark: highWatermark)?.isDue == true
     else { return }
@@ -127,19 +126,18 @@ extension PartitionLog {
 
   /// Installs a compacted segment. Returns false if the log has changed and cannot use it.
   func takeIn(_ segment: CleanedSegment, _ run: CompactionRun) -> Bool {
+    let tombstonesEnd = owner?.tombstonesEnd
     guard compaction.layout == log.layout, compaction.breakOff?.isSet != true,
-      log.swap(in: segment, tombstonesEnd: owner?.tombstonesEnd, into: &effects)
+      decide({ $0.swap(in: segment, tombstonesEnd: tombstonesEnd, into: &$1) })
     else { return false }
     compaction.layout = log.layout
     compactionGoesOn(run)
-    ask()
     return true
   }
 
   func finish(_ pass: CleanedPass, _ run: CompactionRun) -> Bool {
-    guard log.finish(pass, into: &effects) else { return false }
+    guard decide({ $0.finish(pass, into: &$1) }) else { return false }
     compactionGoesOn(run)
-    ask()
     return true
   }
 

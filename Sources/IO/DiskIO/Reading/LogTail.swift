@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// A log's latest batches, kept in memory for readers at its end, so that these do not read them from the file again.
 ///
-/// Only kept while somebody reads there. Large batches are kept only for consumers, for whom a read from the file would
+/// Only kept while somebody reads there. Large amounts are kept only for consumers, for whom a read from the file would
 /// also have to be verified. For followers, it costs no more than the copy. Belongs to the log's loop.
 struct LogTail {
   private static let smallBytesMax = 16 << 10
@@ -15,6 +15,11 @@ struct LogTail {
   private static let largeChunkBytesMax = 512 << 10
   /// How much is copied for consumers who have stopped keeping up, in units of `smallBytesMax`: 8 MiB.
   private static let creditMax: UInt16 = 512
+  /// How many small batches are copied for followers who have stopped reading little at a time.
+  private static let followersCreditMax: UInt8 = 32
+
+  /// When a consumer last read here, in terms of calls of `rest`.
+  private enum Interest { case none, beforeRest, sinceRest }
 
   /// Consecutive batches of one segment.
   private struct Chunk {
@@ -35,40 +40,41 @@ struct LogTail {
   private var layout: UInt32 = 0
   /// How much more of large batches is copied before a consumer has to read here again.
   private var credit: UInt16 = 0
-  private var isWanted = false
-  /// True if somebody has read here since the last `rest`.
-  private var wasRead = false
+  private var interest = Interest.none
+  /// How many more small batches are copied even without consumers.
+  private var followersCredit: UInt8 = 0
 
   init(_ memory: TailMemory) { self.memory = memory }
 
-  /// Called when a reader has reached the end of the log, or read from here, and will want the next batches.
-  mutating func want(by reader: LogReader) {
-    guard reader != .passing else { return }
-    isWanted = true
-    wasRead = true
-    if reader == .consumer { credit = Self.creditMax }
+  /// Called when a consumer has reached the end of the log, or read from here, and will want the next batches.
+  mutating func wantForConsumers() { (interest, credit) = (.sinceRest, Self.creditMax) }
+
+  /// Called when a follower has read the last `bytes` of the log. For a few, the system calls cost more than a copy.
+  mutating func followerRead(_ bytes: Int) {
+    followersCredit = bytes <= Self.smallBytesMax ? Self.followersCreditMax : 0
   }
 
-  /// Frees the memory if nobody has read here since the last call.
+  /// Frees the memory if no consumer has read here since the last call.
   mutating func rest() {
-    if !wasRead { (isWanted, credit, chunks) = (false, 0, []) }
-    wasRead = false
+    interest = interest == .sinceRest ? .beforeRest : .none
+    if interest == .none { (credit, chunks) = (0, []) }
   }
 
-  /// Frees the memory until the next append. Used when the log is idle and its readers have caught up.
-  mutating func letGo() { chunks = [] }
+  /// Frees the memory until the next append. Used when the log is idle, or nobody keeps up with it.
+  mutating func letGo() { if !chunks.isEmpty { chunks = [] } }
 
   /// Adds the batch that has just been appended at `place` and ends before `nextOffset`, if there are readers for it.
   mutating func append(
     _ head: UnsafeRawBufferPointer, _ body: ByteSlice, at place: LogPosition, nextOffset: Offset, layout: UInt32,
     highWatermark: Offset
   ) {
-    guard isWanted else { return }
+    guard interest != .none || followersCredit > 0 else { return letGo() }
     let count = head.count + body.count
     if count > Self.smallBytesMax {
       guard credit > 0 else { return chunks.removeAll(where: \.isForLarge) }
       credit -= min(credit, UInt16(clamping: count / Self.smallBytesMax))
     }
+    followersCredit -= min(followersCredit, 1)
     if layout != self.layout { (chunks, self.layout) = ([], layout) }
     guard hasRoom(for: count, at: place) || addChunk(for: count, at: place, highWatermark) else { return }
     var chunk = chunks[chunks.count - 1]

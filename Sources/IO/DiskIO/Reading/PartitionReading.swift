@@ -165,11 +165,12 @@ extension PartitionLog {
     check: ReadCheck = .none
   ) throws(LogFailure) -> LogReadAnswer {
     let deleted = reader == .follower
-    switch log.read(
-      from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
-    {
+    let plan = inPlace(&log) {
+      $0.read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
+    }
+    switch plan {
     case .nothing:
-      tail.want(by: reader)
+      if reader == .consumer { tail.wantForConsumers() }
       return .nothing
     case .outOfRange(let range): return .outOfRange(range)
     case .lookUp(let search):
@@ -178,8 +179,10 @@ extension PartitionLog {
       }
       return readAtOnce(located, in: located.range, areOld: true)
     case .found(let batches):
+      // A follower reads only when there is something new, so it never finds nothing.
+      if reader == .follower, batches.nextOffset == limit { tail.followerRead(batches.sizeInBytes) }
       if let read = readTail(batches, from: offset, below: limit) {
-        tail.want(by: reader)
+        if reader == .consumer { tail.wantForConsumers() }
         return .read(read)
       }
       let file = try files.open(.records(batches.start.segment))
@@ -397,8 +400,7 @@ extension PartitionLog {
       if case .success(false) = result, let self {
         // After a truncation, the manifest rightly ends earlier.
         guard generation == log.generation else { return checkManifest(completion: completion) }
-        log.rewriteManifest(into: &effects)
-        ask()
+        decide { $0.rewriteManifest(into: &$1) }
       }
       completion(result)
     }
@@ -406,8 +408,7 @@ extension PartitionLog {
 
   /// Rebuilds a segment's indexes. If it is the active segment, it is closed first.
   private func mendIndexes(of segment: SegmentID) {
-    log.closeSegment(segment, now: wallClock(), into: &effects)
-    ask()
+    decide { $0.closeSegment(segment, now: wallClock(), into: &$1) }
     afterWrites { [weak self] result in
       if case .success = result { self?.rebuildIndexes(of: segment) }
     }

@@ -24,6 +24,8 @@ final class FolderThreads: Sendable {
     /// The limit for the room in spare handovers, in operations.
     private static let spareRoomMax = 16 << 10
 
+    /// The effects of the log that is deciding. Shared, so that their memory is in the processor's cache.
+    var effects: [LogEffect] = []
     /// The handovers of this tick.
     var handovers: [Handover] = []
     /// The writing thread's reports, while they are being delivered.
