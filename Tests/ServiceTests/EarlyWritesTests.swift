@@ -8,11 +8,15 @@ import Testing
 
 @Suite("Writes that come before others of their producer")
 struct EarlyWritesTests {
+  private final class Nobody: AppendCaller {
+    func appended(_: Int, _: Result<ProduceAcknowledgement, Refusal>) {}
+  }
+
   private func write(_ producer: Int64, _ sequence: Int32, until: Int64 = 100) -> EarlyWrites.Write {
     EarlyWrites.Write(
       append: LocalPartition.Append(
-        write: BatchesToAppend(batches: .none, headers: [], acks: .all, leaderEpoch: nil), arrived: Instant(0),
-        until: Instant(until)),
+        write: BatchesToAppend(batches: .none, headers: [], acks: .all, leaderEpoch: nil), caller: Nobody(), part: 0,
+        arrived: Instant(0), until: Instant(until)),
       producer: ProducerStamp(id: ProducerID(producer), epoch: ProducerEpoch(0), baseSequence: sequence),
       refusal: Refusal(.outOfOrderSequence, "a test says so"))
   }

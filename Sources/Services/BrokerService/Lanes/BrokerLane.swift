@@ -60,6 +60,8 @@ final class BrokerLane {
   let readAhead = ReadAhead()
   /// `Consume` calls for many partitions that wait to begin.
   let largeOpenings = Turns(atOnce: 1)
+  /// Empty lists for the replicas' effects. Shared, so that their memory is in the processor's cache.
+  var spareEffects: [[PartitionEffect]] = []
   let produceSpares = ProduceSpares()
   var replicationSpares = ReplicationSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)

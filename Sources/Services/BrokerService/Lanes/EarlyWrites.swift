@@ -15,7 +15,7 @@ struct EarlyWrites {
     let refusal: Refusal
 
     /// Answers the caller.
-    func answer(_ outcome: Result<ProduceAcknowledgement, Refusal>) { append.caller?.appended(append.part, outcome) }
+    func answer(_ outcome: Result<ProduceAcknowledgement, Refusal>) { append.caller.appended(append.part, outcome) }
 
     /// Tells the caller to try again, as there is no room to wait. Whether there is a gap is not known yet.
     func turnAway() {

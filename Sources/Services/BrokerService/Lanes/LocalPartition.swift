@@ -20,18 +20,15 @@ final class LocalPartition {
   private var hasOthersInSync = false
   private var assignedEpoch = LeaderEpoch.zero
   let lane: BrokerLane
-  private var effects: [PartitionEffect] = []
-  /// A spare buffer that collects new effects while the current ones are performed.
-  private var roomForEffects: [PartitionEffect] = []
-  /// Batches waiting to be appended, and the caller to answer. Batches from the leader have no caller.
+  /// Batches waiting to be appended, and the caller to answer.
   struct Append {
     /// The batches; nil once the log has them, so that waiting for replicas does not hold on to memory.
     var write: BatchesToAppend?
-    var caller: (any AppendCaller)?
-    var part = 0
-    var arrived = Instant(.min)
+    let caller: any AppendCaller
+    let part: Int
+    let arrived: Instant
     /// How long it may wait for earlier writes of the same producer.
-    var until = Instant(.min)
+    var until: Instant
   }
   private var appends = OpenRequests<Append>()
   private var deletions: [RequestID: (Result<Offset, Refusal>) -> Void] = [:]
@@ -118,11 +115,11 @@ final class LocalPartition {
   private func change(to assignment: PartitionAssignment, as registration: BrokerEpoch) {
     let old = state.leaderEpoch
     let now = wallClock()
-    take(.roleAssigned(assignment, as: registration), at: now)
+    let effects = take(.roleAssigned(assignment, as: registration), at: now)
     let isOther = state.leaderEpoch != old
     // First clean up after the old role, then perform the effects of the new one.
     if isOther { lane.replication.forget(place) }
-    performEffects(at: now)
+    perform(effects, at: now)
     guard isOther else { return }
     roleTurn = lane.visitTurn
     for write in early.takeAll() { tryAgain(write) }
@@ -148,9 +145,8 @@ final class LocalPartition {
   }
 
   private func refused(_ append: Append, _ refusal: Refusal) {
-    guard let caller = append.caller else { return }
     guard refusal.isForWantOfEarlierWrites, let producer = append.write?.numberedBy else {
-      return caller.appended(append.part, .failure(refusal))
+      return append.caller.appended(append.part, .failure(refusal))
     }
     let write = EarlyWrites.Write(append: append, producer: producer, refusal: refusal)
     if loop.now >= append.until { refuse(write) } else if !early.add(write) { write.turnAway() }
@@ -188,7 +184,7 @@ final class LocalPartition {
         ProduceBatches(
           request: id, batches: write.headers, acks: write.acks, leaderEpoch: write.leaderEpoch,
           writerEpoch: write.writerEpoch)),
-      at: now)
+      with: write.batches, at: now)
     appends.change(id) { $0.write = nil }
   }
 
@@ -207,7 +203,7 @@ final class LocalPartition {
   }
 
   /// True if a caller still waits for a write to a partition that is being handed over.
-  var hasUnfinishedWrites: Bool { isBeingHandedOver && appends.contains { $0.caller != nil } }
+  var hasUnfinishedWrites: Bool { isBeingHandedOver && !appends.isEmpty }
 
   /// True if all of the log is as durable as the topic demands.
   var holdsAll: Bool { state.held == log.logEndOffset }
@@ -219,40 +215,42 @@ final class LocalPartition {
     return next.isr.contains(leader) || !next.hasReplica(on: leader)
   }
 
-  private func handle(_ event: PartitionEvent, at now: Timestamp = wallClock()) {
-    take(event, at: now)
-    performEffects(at: now)
+  /// Handles an event. `batches` are the bytes of those that it names.
+  private func handle(
+    _ event: PartitionEvent, with batches: Handful<ByteSlice> = .none, at now: Timestamp = wallClock()
+  ) {
+    perform(take(event, at: now), with: batches, at: now)
   }
 
-  private func take(_ event: PartitionEvent, at now: Timestamp) {
+  private func take(_ event: PartitionEvent, at now: Timestamp) -> [PartitionEffect] {
     eventTurn = lane.visitTurn
     if visitTurn > eventTurn + 1 { visitTurn = lane.visit(self, in: 1) }
-    decide(event, at: now)
+    return decide(event, at: now)
   }
 
-  private func decide(_ event: PartitionEvent, at now: Timestamp) {
+  private func decide(_ event: PartitionEvent, at now: Timestamp) -> [PartitionEffect] {
+    // Effects can lead to further events, so several lists may be in use.
+    var effects = lane.spareEffects.popLast() ?? []
     // The `Moment` must not outlive the call: it holds parts of the log, which an append would then have to copy.
     state.handle(
       event, at: Moment(timestamp: now, instant: loop.now, history: log.history), into: &effects)
+    return effects
   }
 
-  private func performEffects(at now: Timestamp) {
-    while !effects.isEmpty {
-      // Answers can lead to further events.
-      var todo: [PartitionEffect] = []
-      swap(&todo, &roomForEffects)
-      swap(&todo, &effects)
-      for effect in todo { perform(effect, at: now) }
-      todo.removeAll(keepingCapacity: true)
-      swap(&todo, &roomForEffects)
-    }
+  private func perform(
+    _ effects: consuming [PartitionEffect], with batches: Handful<ByteSlice> = .none, at now: Timestamp
+  ) {
+    var batches = batches
+    for index in effects.indices { perform(effects[index], with: &batches, at: now) }
+    effects.empty()
+    lane.spareEffects.append(effects)
   }
 
-  private func perform(_ effect: PartitionEffect, at now: Timestamp) {
+  private func perform(_ effect: PartitionEffect, with batches: inout Handful<ByteSlice>, at now: Timestamp) {
     switch effect {
-    case .append(let batch): append(batch, at: now)
+    case .append(let batch): if !batches.isEmpty, !append(batch, batches[batch.index], at: now) { batches = .none }
     case .acknowledge(let id, let acknowledgement):
-      if let append = appends.remove(id) { append.caller?.appended(append.part, .success(acknowledgement)) }
+      if let append = appends.remove(id) { append.caller.appended(append.part, .success(acknowledgement)) }
     case .recordsDeleted(let id, let start): deletions.removeValue(forKey: id)?(.success(start))
     case .refuse(let id, let refusal):
       if let append = appends.remove(id) { refused(append, refusal) }
@@ -285,8 +283,8 @@ final class LocalPartition {
     wakeAll()
   }
 
-  private func append(_ batch: AppendBatch, at now: Timestamp) {
-    guard let bytes = appends[batch.request]?.write?.batches[batch.index] else { return }
+  /// Returns false if the log has refused the batch, so that those behind it have no place either.
+  private func append(_ batch: AppendBatch, _ bytes: ByteSlice, at now: Timestamp) -> Bool {
     do throws(LogFailure) {
       let appended = try log.append(
         bytes, leaderEpoch: batch.leaderEpoch, sync: batch.sync, now: now, logAppendTime: batch.logAppendTime,
@@ -295,8 +293,10 @@ final class LocalPartition {
       lane.metrics.bytesIn.add(bytes.count)
       lane.writtenBytes += bytes.count
       appendTurn = lane.visitTurn
+      return true
     } catch {
       logProgressed(error)
+      return false
     }
   }
 
@@ -314,9 +314,8 @@ final class LocalPartition {
     let now = wallClock()
     // Their callers have been answered. Retries would pile up here while too few replicas are in sync.
     let late = appends.ids { $0.until + ProduceOperation.timeoutMax < loop.now }
-    if !late.isEmpty { decide(.produceTimedOut(late), at: now) }
-    decide(.timeElapsed, at: now)
-    performEffects(at: now)
+    if !late.isEmpty { perform(decide(.produceTimedOut(late), at: now), at: now) }
+    perform(decide(.timeElapsed, at: now), at: now)
     noteBehindCheckpoint(log.bytesSinceCheckpoint)
     var turns = turnsToVisit
     let turnsToRest = max(eventTurn, readTurn) + Self.turnsToRest - lane.visitTurn
@@ -385,8 +384,6 @@ final class LocalPartition {
   /// Frees memory that only a busy replica needs.
   private func rest() {
     appends.rest()
-    if effects.isEmpty { effects = [] }
-    roomForEffects = []
     if readers?.isEmpty == true { readers = nil }
     if deletions.isEmpty { deletions = [:] }
     state.rest()
@@ -444,15 +441,13 @@ final class LocalPartition {
 
   /// Takes batches from the leader, whose bytes have been checked, or just a new high watermark.
   func leaderDelivered(_ delivery: Delivery) {
-    let write = BatchesToAppend(
-      batches: delivery.batches, headers: delivery.headers, acks: .none, leaderEpoch: delivery.leaderEpoch)
-    let id = appends.insert(Append(write: write))
+    let id = appends.nameOfAnother()
     handle(
       .batchesReceived(
         ReplicaBatches(
           request: id, leaderEpoch: delivery.leaderEpoch, baseOffset: delivery.baseOffset, batches: delivery.headers,
-          highWatermark: delivery.highWatermark, logStartOffset: delivery.logStartOffset)))
-    _ = appends.remove(id)
+          highWatermark: delivery.highWatermark, logStartOffset: delivery.logStartOffset)),
+      with: delivery.batches)
   }
 
   /// Called when the connection to the leader has been re-established.
