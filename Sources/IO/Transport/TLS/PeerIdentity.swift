@@ -1,3 +1,5 @@
+public import Model
+
 /// The identity of a connection's peer, from its verified certificate.
 public struct PeerIdentity: Hashable, Sendable {
   /// A cluster's two authorities. The name of a node is accepted only from `node`.
@@ -9,13 +11,16 @@ public struct PeerIdentity: Hashable, Sendable {
   }
 
   /// The certificate's URI names, such as `newswire://CLUSTER/broker/3`.
-  public var uriNames: [String]
+  public let uriNames: [String]
   /// The certificate's DNS names.
-  public var dnsNames: [String]
+  public let dnsNames: [String]
   /// The subject's common name; empty if there is none.
-  public var commonName: String
+  public let commonName: String
   /// The authority that issued the certificate.
-  public var authority: Authority
+  public let authority: Authority
+  /// The node that the certificate names. Nil unless the node authority issued it and its role is a node's: clients may
+  /// have certificates from the same authority.
+  public let node: NodeName?
 
   /// Creates an identity.
   public init(uriNames: [String], dnsNames: [String] = [], commonName: String, authority: Authority) {
@@ -23,6 +28,8 @@ public struct PeerIdentity: Hashable, Sendable {
     self.dnsNames = dnsNames
     self.commonName = commonName
     self.authority = authority
+    let name = authority == .node ? uriNames.lazy.compactMap { try? NodeName($0) }.first : nil
+    node = name?.role.isNode == true ? name : nil
   }
 }
 

@@ -19,7 +19,7 @@ public struct Authorization: Sendable {
 
   /// Why `peer` may not call `path`, or nil.
   public func refusal(path: String, peer: PeerIdentity?) -> Refusal? {
-    if let node = peer.flatMap({ NodeName(of: $0) }), node.cluster != cluster {
+    if let node = peer?.node, node.cluster != cluster {
       return Refusal(
         .permissionDenied, "\(node) belongs to the cluster \"\(node.cluster)\", but this node to \"\(cluster)\"")
     }
@@ -30,7 +30,7 @@ public struct Authorization: Sendable {
     guard let peer else {
       return Refusal(.unauthenticated, "\(path) needs a node's certificate, but the caller presented none")
     }
-    guard let node = NodeName(of: peer) else {
+    guard let node = peer.node else {
       return Refusal(
         .permissionDenied,
         "\(path) is for \(list(rule.roles)) only, but \"\(peer)\" is a client's certificate or names no role")
@@ -46,20 +46,9 @@ public struct Authorization: Sendable {
   }
 }
 
-extension NodeName {
-  /// The node name in a verified certificate. Nil unless the node authority issued it and its role is a node's: clients
-  /// may have certificates from the same authority.
-  public init?(of peer: PeerIdentity) {
-    guard peer.authority == .node, let name = peer.uriNames.lazy.compactMap({ try? NodeName($0) }).first,
-      name.role.isNode
-    else { return nil }
-    self = name
-  }
-}
-
 extension CallContext {
   /// The calling node, if it is one.
-  public var callingNode: NodeName? { peer.flatMap { NodeName(of: $0) } }
+  public var callingNode: NodeName? { peer?.node }
 
   /// Refuses a node that speaks for another: its certificate must name the role and id claimed in the message.
   public func requireNode(_ role: NodeRole, id: Int32) throws(Refusal) {
