@@ -16,6 +16,19 @@ from Harness.records import read_answers, record
 from Harness.stubs import broker, types
 
 
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    """All calls go to the first broker."""
+    with Cluster(tmp_path_factory.mktemp("shared"), "--brokers", "2") as running:
+        until("two brokers", lambda: len(active(running, timeout=10)) == 2)
+        yield running
+
+
+@pytest.fixture(params=[[1], [2]], ids=["at the leader", "through another broker"])
+def leader(request):
+    return request.param
+
+
 @pytest.fixture
 def three_brokers(tmp_path):
     with Cluster(tmp_path, "--brokers", "3") as running:
@@ -24,14 +37,14 @@ def three_brokers(tmp_path):
 
 
 @contextlib.contextmanager
-def held(cluster):
+def held(cluster, node="broker-1"):
     """Suspends the broker, so that it finds all calls made meanwhile at once."""
-    suspend(cluster.pid("broker-1"))
+    suspend(cluster.pid(node))
     try:
         yield
         time.sleep(0.1)
     finally:
-        os.kill(cluster.pid("broker-1"), signal.SIGCONT)
+        os.kill(cluster.pid(node), signal.SIGCONT)
 
 
 def at_once(cluster, requests):
@@ -57,8 +70,8 @@ def batch_sizes(cluster, topic):
 
 
 @pytest.mark.parametrize("codec, attributes", [("producer", 0), ("zstd", 4)])
-def test_each_caller_is_told_where_its_own_records_are(cluster, name, codec, attributes):
-    cluster.create_topic(name, partitions=3, **{"compression.type": codec})
+def test_each_caller_is_told_where_its_own_records_are(cluster, name, leader, codec, attributes):
+    cluster.create_topic(name, partitions=3, on=leader, **{"compression.type": codec})
 
     def request(n):
         headers = [types.Header(key="n", value=b"%d" % n)] * (n % 2)
@@ -87,8 +100,8 @@ def test_each_caller_is_told_where_its_own_records_are(cluster, name, codec, att
 
 
 @pytest.mark.parametrize("codec", ["producer", "gzip", "snappy"])
-def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name, codec):
-    cluster.create_topic(name, **{"max.message.bytes": "2000", "compression.type": codec})
+def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name, leader, codec):
+    cluster.create_topic(name, on=leader, **{"max.message.bytes": "2000", "compression.type": codec})
     done = cluster.run("bench", "calls", "--call", "produce", "--topic", name, "--records", "3000", "--warm-up", "0")
     assert done.returncode == 0, done.stderr
     sizes = batch_sizes(cluster, name)
@@ -96,8 +109,8 @@ def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name, codec)
     assert len(sizes) < 1500 and max(sizes) <= 2000
 
 
-def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name):
-    cluster.create_topic(name, **{"cleanup.policy": "compact"})
+def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name, leader):
+    cluster.create_topic(name, on=leader, **{"cleanup.policy": "compact"})
     tomorrow = int(time.time() + 86_400) * 1000
     wrong = [record(b"no key"), record(b"", b"k", timestamp_ms=-5), record(b"", b"k", timestamp_ms=tomorrow)]
     records = [wrong[n % 3] if n % 7 == 0 else record(b"%d" % n, b"%d" % n) for n in range(1000)]
@@ -107,9 +120,10 @@ def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name):
     assert sorted(int(r.value) for r in by_place(cluster, name).values()) == [n for n in range(1000) if n % 7]
 
 
-def test_a_call_that_cannot_share_does_not_overtake_one_that_does(cluster, topic):
+def test_a_call_that_cannot_share_does_not_overtake_one_that_does(cluster, name, leader):
+    cluster.create_topic(name, on=leader)
     stub, calls = cluster.broker(), []
-    requests = [broker.ProduceRequest(topic=topic, records=[record(bytes(size))]) for size in (1, 5000, 1, 5000)]
+    requests = [broker.ProduceRequest(topic=name, records=[record(bytes(size))]) for size in (1, 5000, 1, 5000)]
     stub.Produce(requests[0], timeout=30)
     with held(cluster):
         for request in requests:
@@ -118,12 +132,27 @@ def test_a_call_that_cannot_share_does_not_overtake_one_that_does(cluster, topic
     assert [call.result().partitions[0].base_offset for call in calls] == [1, 2, 3, 4]
 
 
-def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, name):
-    cluster.create_topic(name, **{"message.timestamp.type": "LogAppendTime"})
+def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, name, leader):
+    cluster.create_topic(name, on=leader, **{"message.timestamp.type": "LogAppendTime"})
     requests = [broker.ProduceRequest(topic=name, records=[record(b"", timestamp_ms=5)])] * 200
     parts = [answer.partitions[0] for answer in at_once(cluster, requests)]
     found = by_place(cluster, name)
     assert all(5 < part.timestamp_ms == found[0, part.base_offset].timestamp_ms for part in parts)
+
+
+def test_forwarded_calls_keep_their_own_deadlines_and_wishes(cluster, name):
+    cluster.create_topic(name, on=[2])
+    stub, request = cluster.broker(), broker.ProduceRequest(topic=name, records=[record(b"")])
+    stub.Produce(request, timeout=30)
+    kinds = [dict(timeout=1), dict(timeout=30), dict(timeout=30, metadata=[("newswire-forward", "never")])]
+    with held(cluster, "broker-2"):
+        with held(cluster):
+            calls = [stub.Produce.future(request, **kind) for kind in kinds * 20]
+        hasty = {call.exception().code() for call in calls[0::3]}
+    assert hasty <= {grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.UNKNOWN}
+    assert len({call.result().partitions[0].base_offset for call in calls[1::3]}) == 20
+    assert {dict(call.trailing_metadata())["newswire-node"] for call in calls[1::3]} == {"broker/2"}
+    assert {stubs.reason(call.exception()) for call in calls[2::3]} == {"NOT_LEADER"}
 
 
 def test_calls_whose_batch_meets_a_handover_go_on_to_the_next_leader(three_brokers, name):

@@ -105,6 +105,26 @@ struct ChannelCallTests {
     client.stop()
   }
 
+  @Test("a call with a completion ends with the status that it is cancelled with")
+  func cancellationWithStatus() async throws {
+    let (begun, ended, answered) = (Signal<Void>(), Signal<CallEnd>(), Signal<Status>())
+    let server = try await ClearServer { router in
+      router.unary(Echo.hold) { _, call in
+        call.onCancel = { ended.send($0) }
+        begun.send()
+      }
+    }
+    let channel = client.channel([server.address.port])
+    let call = channel.unary(Echo.hold, Parcel()) { if case .failure(let status) = $0 { answered.send(status) } }
+    try await begun.next()
+    call.cancel(Status(.unavailable, "given up"))
+    let status = try await answered.next()
+    #expect(status.message == "given up" && !status.isUnprocessed)
+    #expect(try await ended.next() == .cancelled)
+    await server.stop()
+    client.stop()
+  }
+
   @Test("a cancelled task cancels its call, before and after it was made")
   func cancellation() async throws {
     let begun = Signal<Void>()

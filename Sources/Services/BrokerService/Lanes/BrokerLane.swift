@@ -24,7 +24,7 @@ final class BrokerLane {
       replication.metadataChanged()
     }
   }
-  /// Readers of other brokers' partitions, which have to know when the leader changes.
+  /// Calls to other brokers' partitions, which have to know when the leader changes.
   let leaders = LeaderWatches()
   let handovers = Handovers()
   /// The topic of the latest request. Most calls name the same one as the call before.

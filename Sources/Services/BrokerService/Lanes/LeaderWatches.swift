@@ -1,7 +1,7 @@
 internal import ClusterMetadata
 internal import Model
 
-/// Callbacks for readers that must move when a partition is to be read from another broker. Belongs to one loop.
+/// Callbacks for calls that must move when another broker becomes responsible for their partition. Belongs to one loop.
 final class LeaderWatches {
   private struct Watch {
     let isTrue: (MetadataImage) -> Bool

@@ -29,21 +29,24 @@ struct ProduceForwarding: Sendable {
   /// Set once this broker is stopping.
   let stopping: Latch
 
-  private var place: TopicPartition { topic.place(writes[0].partition) }
+  var place: TopicPartition { topic.place(writes[0].partition) }
   private var isNumbered: Bool { writes[0].isNumbered }
 
-  /// Returns the outcome of each write.
-  func run() async -> [Outcome] {
+  /// How long a broker that no longer leads may take to answer.
+  var patience: Duration { isNumbered ? .zero : CallRouting.formerNodeMax }
+
+  /// Returns the outcome of each write. `failure` is that of a `FirstAttempt`.
+  func run(after failure: (any Error)? = nil) async -> [Outcome] {
     do throws(Refusal) {
       // After the deadline, the stream's next writes may be on their way.
-      guard monotonicNow() < deadline || doubt.isSet else {
+      guard monotonicNow() < deadline || doubt.isSet || failure != nil else {
         if case .nobody(let refusal) = try calls.responsible(for: place) { throw refusal }
         throw Refusal(.deadlineExceeded, "the records could not be sent to the leader in time")
       }
-      let (whole, node) = try await send()
-      return split(whole).map { .success(($0, node)) }
+      let (whole, node) = try await send(after: failure)
+      return outcomes(of: whole, by: node)
     } catch {
-      guard writes.count > 1, Self.ofContent.contains(error.reason) else { return writes.map { _ in .failure(error) } }
+      guard writes.count > 1, error.reason.isOfContent else { return writes.map { _ in .failure(error) } }
       return await runInHalves()
     }
   }
@@ -60,36 +63,30 @@ struct ProduceForwarding: Sendable {
     return outcomes
   }
 
-  /// The leader's answer as it would have been for each write alone.
-  private func split(_ whole: NewswireV1.ProducedPartition) -> [NewswireV1.ProducedPartition] {
-    guard writes.count > 1, acks != .none else { return writes.map { _ in whole } }
+  /// The answer of `node` as it would have been for each write alone.
+  func outcomes(of whole: NewswireV1.ProducedPartition, by node: String) -> [Outcome] {
+    guard writes.count > 1, acks != .none else { return writes.map { _ in .success((whole, node)) } }
     var part = whole
     return writes.map { write in
       defer { part.baseOffset &+= Int64(write.recordCount) }
       if topic.configuration.timestampType == .createTime {
         part.timestampMs = write.headers.lazy.map(\.maxTimestamp.rawValue).max() ?? whole.timestampMs
       }
-      return part
+      return .success((part, node))
     }
   }
 
   /// Records with sequence numbers are sent again until a leader takes them, because leaders detect duplicates. Others
   /// are sent again only if they cannot have arrived: a second copy would be written as well.
-  private func send() async throws(Refusal) -> (NewswireV1.ProducedPartition, String) {
+  private func send(after failure: (any Error)?) async throws(Refusal) -> (NewswireV1.ProducedPartition, String) {
     do {
       return try await calls.routing.route(
-        context, until: deadline, patience: isNumbered ? .zero : CallRouting.formerNodeMax,
+        context, until: deadline, patience: patience, after: failure,
         responsible: { () throws(Refusal) in try calls.responsible(for: place) }, mayRepeat: mayRepeat,
         local: appendHere
       ) { channel, options in
         let response = try await channel.respond(NewswireV1.Broker.produce, request(), options: options)
-        return try response.map { message in
-          guard let part = message.partitions.first else {
-            throw Refusal(.internal, "the leader's answer to a produce names no partition")
-          }
-          if let error = part.error { throw Refusal(detail: error) }
-          return (part, response.trailers.first(CallRouting.nodeKey) ?? calls.nodeName)
-        }
+        return try response.map { _ in try answer(in: response) }
       }
     } catch let status as Status where status.refusal == nil && !status.isUnprocessed {
       throw Refusal(.outcomeUnknown, "the records may or may not have reached the leader: \(status.message)")
@@ -99,6 +96,17 @@ struct ProduceForwarding: Sendable {
       throw Refusal(
         .outcomeUnknown, "the records may or may not be in the log; the last attempt failed: \(refusal.message)")
     }
+  }
+
+  /// What the leader has written, and its name.
+  func answer(
+    in response: Response<NewswireV1.ProduceResponse>
+  ) throws(Refusal) -> (NewswireV1.ProducedPartition, String) {
+    guard let part = response.message.partitions.first else {
+      throw Refusal(.internal, "the leader's answer to a produce names no partition")
+    }
+    if let error = part.error { throw Refusal(detail: error) }
+    return (part, response.trailers.first(CallRouting.nodeKey) ?? calls.nodeName)
   }
 
   private func mayRepeat(_ error: any Error) -> Bool {
@@ -122,9 +130,6 @@ struct ProduceForwarding: Sendable {
     }
   }
 
-  /// Refusals of a whole request, before anything is appended, that a single batch can cause.
-  private static let ofContent: [ErrorReason] = [.invalidRequest, .messageTooLarge, .corruptRecordBatch, .unsupported]
-
   /// Refusals that are right even if the records may be in some log, because resending numbered records is safe.
   private static let ofNumbers: [ErrorReason] = [
     .outcomeUnknown, .duplicateSequence, .outOfOrderSequence, .fencedProducerEpoch, .unknownProducerID,
@@ -143,12 +148,17 @@ struct ProduceForwarding: Sendable {
     return (part, calls.nodeName)
   }
 
-  private func request() -> NewswireV1.ProduceRequest {
+  func request() -> NewswireV1.ProduceRequest {
     let left = GoogleProtobuf.Duration(max(deadline - monotonicNow(), .milliseconds(1)))
     return NewswireV1.ProduceRequest(
       topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire, timeout: left,
       leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
   }
+}
+
+extension ErrorReason {
+  /// True for refusals of a whole request, before anything is appended, that a single batch or record can cause.
+  var isOfContent: Bool { [.invalidRequest, .messageTooLarge, .corruptRecordBatch, .unsupported].contains(self) }
 }
 
 /// Resumes a task that waits for one append.

@@ -386,10 +386,8 @@ final class ProduceOperation {
       leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
       stopping: lane.stopping)
     tickets?[first.index] = window?.enter(first.place, first.producer)
-    let parts = LoopBound(parts, on: loop)
-    Task(executorPreference: loop) {
-      let outcomes = await forwarding.run()
-      parts.execute { for (part, outcome) in zip($0, outcomes) { part.operation.forwarded(part.index, outcome) } }
+    FirstAttempt.begin(forwarding, on: lane) { outcomes in
+      for (part, outcome) in zip(parts, outcomes) { part.operation.forwarded(part.index, outcome) }
     }
   }
 

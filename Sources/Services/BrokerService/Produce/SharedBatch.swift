@@ -19,6 +19,8 @@ final class SharedBatch {
     let topic: CalledTopic
     let place: TopicPartition
     let acks: Acks
+    /// Nil if this broker leads.
+    var origin: SharedOrigin?
   }
 
   /// A call's part of the batch.
@@ -57,10 +59,13 @@ final class SharedBatch {
     waitingNumber = lane.await(self)
   }
 
-  /// True if this many bytes of records for the same partition can be added.
-  func takes(_ count: Int, on other: Terms) -> Bool {
-    other.acks == terms.acks && other.calls === terms.calls
-      && writer.sizeInBytes - RecordBatchHeader.byteCount + count <= terms.topic.sharedBytesMax
+  /// Returns true if this many bytes of records for the same partition are to be added next.
+  func admit(_ count: Int, on other: Terms) -> Bool {
+    guard other.acks == terms.acks, other.calls === terms.calls,
+      writer.sizeInBytes - RecordBatchHeader.byteCount + count <= terms.topic.sharedBytesMax
+    else { return false }
+    guard let origin = other.origin else { return terms.origin == nil }
+    return terms.origin?.add(origin, at: lane.loop.now) == true
   }
 
   /// Adds the request's records, which take at most `count` bytes.
@@ -94,10 +99,19 @@ final class SharedBatch {
     let count = header.sizeInBytes
     let (storage, offset) = lane.produceSpares.sharedBatchMemory.room(for: count)
     (storage.base + offset).copyMemory(from: batch, byteCount: count)
-    let write = BatchesToAppend(
-      batches: .one(ByteSlice(storage, offset: offset, count: count)), headers: .one(header), acks: terms.acks,
-      leaderEpoch: nil)
+    let slice = ByteSlice(storage, offset: offset, count: count)
+    if let origin = terms.origin.take() { return forward(slice, header, from: origin) }
+    let write = BatchesToAppend(batches: .one(slice), headers: .one(header), acks: terms.acks, leaderEpoch: nil)
     terms.calls.lanes.append(write, to: place, from: lane, for: self)
+  }
+
+  private func forward(_ batch: ByteSlice, _ header: RecordBatchHeader, from origin: SharedOrigin) {
+    let write = PartitionWrite(
+      partition: place.partition, batches: .one(batch), headers: .one(header), recordCount: Int(writer.recordsCount))
+    let forwarding = ProduceForwarding(
+      calls: terms.calls, context: origin.context, topic: terms.topic, writes: [write], acks: terms.acks,
+      leaderEpoch: nil, writerEpoch: nil, deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping)
+    FirstAttempt.begin(forwarding, on: lane) { self.forwarded($0[0]) }
   }
 
   /// The finished batch in the topic's codec.
@@ -111,26 +125,35 @@ final class SharedBatch {
 
   // MARK: Answering
 
-  private func acknowledge(_ outcome: ProduceAcknowledgement) {
+  private func forwarded(_ outcome: ProduceForwarding.Outcome) {
+    guard waitingNumber != nil else { return }
+    switch outcome {
+    case .success(let (whole, node)): acknowledge(whole, trailers: terms.calls.trailers(for: node))
+    case .failure(let refusal) where refusal.reason.isOfContent: separate(after: refusal)
+    case .failure(let refusal): refuse(refusal)
+    }
+    finish()
+  }
+
+  /// Tells each call its part of the `whole` batch.
+  private func acknowledge(_ whole: NewswireV1.ProducedPartition, trailers: Metadata) {
     let (calls, topic) = (terms.calls, terms.topic)
     calls.metrics.produceRequests.add(shares.count)
-    calls.metrics.recordsIn.add(Int(writer.recordsCount))
     // As a property, it would be copied for each reply.
     var response = NewswireV1.ProduceResponse()
     swap(&response, &spareResponse)
     defer { swap(&response, &spareResponse) }
     (response.topic, response.topicID) = (topic.name, topic.id)
-    response.partitions[0] = NewswireV1.ProducedPartition(partition: place.partition.rawValue)
-    if terms.acks != .none { response.partitions[0].fill(outcome) }
-    let (base, waited) = (response.partitions[0].baseOffset, lane.loop.now - arrived)
+    response.partitions[0] = whole
+    let (base, waited) = (whole.baseOffset, lane.loop.now - arrived)
     let tellsOwnTime = terms.acks != .none && topic.configuration.timestampType == .createTime
     for share in shares {
       response.correlationID = share.correlationID
       response.partitions[0].recordCount = Int32(share.records.count)
-      if terms.acks != .none { response.partitions[0].baseOffset = base + Int64(share.records.lowerBound) }
+      if terms.acks != .none { response.partitions[0].baseOffset = base &+ Int64(share.records.lowerBound) }
       if tellsOwnTime { response.partitions[0].timestampMs = share.maxTimestamp.rawValue }
       calls.metrics.produceTime.observe(waited)
-      share.call.trailers = calls.trailers
+      share.call.trailers = trailers
       share.call.reply(response)
     }
   }
@@ -176,7 +199,11 @@ extension SharedBatch: AppendCaller, AwaitedProduce {
   func appended(_: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {
     guard waitingNumber != nil else { return }
     switch outcome {
-    case .success(let outcome): acknowledge(outcome)
+    case .success(let outcome):
+      var whole = NewswireV1.ProducedPartition(partition: place.partition.rawValue)
+      if terms.acks != .none { whole.fill(outcome) }
+      terms.calls.metrics.recordsIn.add(Int(writer.recordsCount))
+      acknowledge(whole, trailers: terms.calls.trailers)
     case .failure(let refusal) where refusal.reason.comesBeforeAppending || refusal.reason == .messageTooLarge:
       separate(after: refusal)
     case .failure(let refusal): refuse(refusal)

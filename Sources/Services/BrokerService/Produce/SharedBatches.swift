@@ -11,7 +11,7 @@ internal import Transport
 ///
 /// Many plain clients send one record a call. With a batch each, such a record would bring a header of 61 bytes, and
 /// cost a decision, a disk operation and a checksum on every replica and in every reader. No call waits for others: a
-/// batch is appended when the tick ends.
+/// batch is appended when the tick ends, or forwarded if another broker leads.
 ///
 /// A call takes part only if nothing speaks against its records, so that it cannot make the others fail. All other
 /// calls are left to `ProduceOperation`, which knows what to tell them.
@@ -36,10 +36,14 @@ final class SharedBatches: DeferredWork {
     else { return false }
     if gathered.isEmpty { now = wallClock() }
     guard let bytes = size(of: request.records, in: topic), let partition = partition(of: request, topic, lane),
-      topic.leader(of: partition) == calls.id
+      let leader = topic.leader(of: partition)
     else { return false }
+    var terms = SharedBatch.Terms(calls: calls, topic: topic, place: topic.place(partition), acks: acks)
+    if leader != calls.id {
+      guard let origin = SharedOrigin(call.context, at: lane.loop.now) else { return false }
+      terms.origin = origin
+    }
     lane.nextTurn()
-    let terms = SharedBatch.Terms(calls: calls, topic: topic, place: topic.place(partition), acks: acks)
     batch(for: bytes, terms, on: lane).add(request, bytes: bytes, for: call, at: now)
     return true
   }
@@ -68,7 +72,7 @@ final class SharedBatches: DeferredWork {
   }
 
   private func batch(for bytes: Int, _ terms: SharedBatch.Terms, on lane: BrokerLane) -> SharedBatch {
-    if let batch = latest[terms.place], batch.takes(bytes, on: terms) { return batch }
+    if let batch = latest[terms.place], batch.admit(bytes, on: terms) { return batch }
     if gathered.isEmpty { lane.loop.finishLater(self) }
     let spares = lane.produceSpares
     let batch = spares.sharedBatches.take(or: SharedBatch(terms, on: lane))

@@ -47,9 +47,11 @@ public struct CallRouting: Sendable {
   }
 
   /// True if the call may be forwarded to another node.
-  public func mayForward(_ context: CallContext) -> Bool {
-    let metadata = context.metadata
-    return metadata.first(Self.forwardKey) != "never" && metadata.first(Self.callerKey) == nil
+  public func mayForward(_ context: CallContext) -> Bool { Self.mayForward(context.metadata) }
+
+  /// True if a call with this metadata may be forwarded to another node.
+  public static func mayForward(_ metadata: Metadata) -> Bool {
+    metadata.first(forwardKey) != "never" && metadata.first(callerKey) == nil
   }
 
   /// Performs a call on the responsible node, retrying until `until` at the latest. `remote` calls another node with
@@ -58,9 +60,11 @@ public struct CallRouting: Sendable {
   /// A failed call is retried if `mayRepeat` returns true: a new leader must be able to resolve the error, and
   /// repeating the call must be harmless, or the first one cannot have started.
   ///
-  /// A call to another node fails `patience` after a different node has become responsible.
+  /// A call to another node fails `patience` after a different node has become responsible. `failure` is that of a
+  /// first attempt which the caller has made itself.
   public func route<R: Sendable>(
     _ context: CallContext, until: Instant = Instant(.max), patience: Duration = Self.formerNodeMax,
+    after failure: (any Error)? = nil,
     responsible: @escaping @Sendable () throws(Refusal) -> Responsible,
     mayRepeat: @Sendable (any Error) -> Bool = Self.isPassing, local: @Sendable () async throws -> R,
     remote: @escaping @Sendable (Channel, CallOptions) async throws -> Transport.Response<R>
@@ -68,9 +72,11 @@ public struct CallRouting: Sendable {
     let mayForward = mayForward(context)
     let began = monotonicNow()
     let deadline = min(context.deadline ?? Instant(.max), until, began + Self.holdMax)
+    var failure = failure
     while true {
       let problem: any Error
       do {
+        if let failure = failure.take() { throw failure }
         switch try responsible() {
         case .here:
           let answer = try await local()
@@ -85,7 +91,7 @@ public struct CallRouting: Sendable {
           } or: {
             guard await isSucceeded(address, responsible) else { return }
             try await Task.sleep(for: patience)
-            throw Status(.unavailable, "\(node) is no longer responsible and does not answer")
+            throw Self.silence(of: node)
           }
           context.answer?.trailers.add(Self.nodeKey, response.trailers.first(Self.nodeKey) ?? node)
           return response.message
@@ -101,6 +107,11 @@ public struct CallRouting: Sendable {
       if view.isOver { throw Refusal(.shuttingDown, "this node is stopping") }
       try await Task.sleep(for: Self.retryAfter)
     }
+  }
+
+  /// How a call ends that has been given up, because another node has become responsible.
+  public static func silence(of node: String) -> Status {
+    Status(.unavailable, "\(node) is no longer responsible and does not answer")
   }
 
   /// Waits until a node at another address is responsible. Returns false if this can no longer be found out.

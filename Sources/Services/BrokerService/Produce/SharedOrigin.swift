@@ -1,0 +1,34 @@
+internal import Model
+internal import Node
+internal import Transport
+
+/// Where calls come from whose records go to another broker together. That broker gets one call, with one caller's name,
+/// metadata and deadline, so the calls must agree in these.
+struct SharedOrigin {
+  /// That of the first call.
+  let context: CallContext
+  private let metadata: Metadata
+  private var deadlines: ClosedRange<Instant>
+
+  /// Nil if the call may not be forwarded.
+  init?(_ context: CallContext, at now: Instant) {
+    metadata = context.metadata
+    guard CallRouting.mayForward(metadata) else { return nil }
+    self.context = context
+    let deadline = min(context.deadline ?? Instant(.max), now + ProduceOperation.timeoutMax)
+    deadlines = deadline...deadline
+  }
+
+  /// The earliest of the calls' deadlines, so that nothing is sent for a caller who has given up.
+  var deadline: Instant { deadlines.lowerBound }
+
+  /// Adds a call, unless it differs, or some call would lose more than a sixteenth of its time.
+  mutating func add(_ other: SharedOrigin, at now: Instant) -> Bool {
+    let (first, last) = (min(deadline, other.deadline), max(deadlines.upperBound, other.deadlines.upperBound))
+    guard (last - first) * 16 <= last - now, metadata == other.metadata, context.peer == other.context.peer else {
+      return false
+    }
+    deadlines = first...last
+    return true
+  }
+}
