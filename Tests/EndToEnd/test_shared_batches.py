@@ -5,6 +5,7 @@ import os
 import signal
 import threading
 import time
+from collections import Counter
 
 import grpc
 import pytest
@@ -138,6 +139,26 @@ def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, nam
     parts = [answer.partitions[0] for answer in at_once(cluster, requests)]
     found = by_place(cluster, name)
     assert all(5 < part.timestamp_ms == found[0, part.base_offset].timestamp_ms for part in parts)
+
+
+@pytest.mark.parametrize("size", [1, 5000])
+def test_records_without_a_key_go_to_all_partitions_whatever_is_written_between_them(cluster, name, size):
+    topics, stub = [f"{name}-a", f"{name}-b"], cluster.broker()
+    for topic in topics:
+        cluster.create_topic(topic, partitions=4)
+    chosen = {topic: [] for topic in topics}
+    for topic in topics * 8:
+        stub.Produce(broker.ProduceRequest(topic=topic, records=[record(bytes(size), b"key")]), timeout=30)
+        answer = stub.Produce(broker.ProduceRequest(topic=topic, records=[record(bytes(size))]), timeout=30)
+        chosen[topic].append(answer.partitions[0].partition)
+    assert list(chosen.values()) == 2 * [[0, 1, 2, 3, 0, 1, 2, 3]]
+
+
+def test_records_without_a_key_that_arrive_together_fill_one_batch_after_the_other(cluster, name):
+    cluster.create_topic(name, partitions=1000, on=[1])
+    request = broker.ProduceRequest(topic=name, records=[record(bytes(1000))])
+    counts = Counter(answer.partitions[0].partition for answer in at_once(cluster, [request] * 500))
+    assert len(counts) < 250 and max(counts.values()) <= 16
 
 
 def test_forwarded_calls_keep_their_own_deadlines_and_wishes(cluster, name):

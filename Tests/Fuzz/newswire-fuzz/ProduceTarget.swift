@@ -43,7 +43,8 @@ func fuzzProduce(_ bytes: UnsafeRawBufferPointer) {
   do throws(Refusal) {
     var writes: [PartitionWrite] = []
     try ProducePlan.add(
-      request, to: &writes, topic: CalledTopic(topic), now: Timestamp(1_700_000_000_000), turn: number,
+      request, to: &writes, topic: CalledTopic(topic), now: Timestamp(1_700_000_000_000),
+      keyless: PartitionIndex(Int32(number % topic.partitions.count)),
       memory: ByteCutter())
     for write in writes { check(write, topic) }
   } catch {

@@ -20,6 +20,7 @@ final class BrokerLane {
   var image = MetadataImage() {
     didSet {
       latestTopic = nil
+      keylessTurns.keepTopics(of: image)
       leaders.changed(to: image)
       replication.metadataChanged()
     }
@@ -37,8 +38,7 @@ final class BrokerLane {
   let stopping = Latch()
   /// How many cursors wait to open their partitions again.
   var retryingCursorsCount = 0
-  /// A round-robin counter, to choose partitions for records without a key.
-  private var turn = 0
+  var keylessTurns = KeylessTurns()
   /// The replicas on this loop.
   private(set) var partitions = PartitionMap<LocalPartition>()
   /// How many logs have shed their index entries in this turn of visits.
@@ -211,9 +211,11 @@ final class BrokerLane {
 
   /// The topic with this name or id. Throws if it does not exist.
   func topic(called name: String, id: [UInt8]) throws(Refusal) -> CalledTopic {
-    if let latestTopic, id.isEmpty, latestTopic.name == name { return latestTopic }
+    if let latestTopic, id.isEmpty ? latestTopic.name == name : name.isEmpty && latestTopic.id == id {
+      return latestTopic
+    }
     let topic = CalledTopic(try image.topic(called: name, id: id))
-    if id.isEmpty { latestTopic = topic }
+    latestTopic = topic
     return topic
   }
 
@@ -253,16 +255,6 @@ final class BrokerLane {
     } catch {
       caller.appended(part, .failure(error))
     }
-  }
-
-  /// What `nextTurn` will return.
-  var comingTurn: Int { (turn + 1) & Int(Int32.max) }
-
-  /// The next number of the round-robin counter.
-  @discardableResult
-  func nextTurn() -> Int {
-    turn = comingTurn
-    return turn
   }
 
   // MARK: Produces that are not answered yet

@@ -45,11 +45,4 @@ final class CalledTopic: Sendable {
     let first = partition(forKey: records[0].key, keyless: keyless)
     return records.dropFirst().allSatisfy { partition(forKey: $0.key, keyless: keyless) == first } ? first : nil
   }
-
-  /// The next partition in round-robin order, skipping those without a leader.
-  func partition(inTurn turn: Int) -> PartitionIndex {
-    let count = partitionCount
-    let chosen = (0..<count).lazy.map { (turn + $0) % count }.first { self.topic.partitions[$0].leader != nil }
-    return PartitionIndex(Int32(chosen ?? turn % count))
-  }
 }

@@ -133,13 +133,18 @@ final class ProduceOperation {
   }
 
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic) throws(Refusal) {
-    let (now, turn) = (wallClock(), lane.nextTurn())
+    var keyless = PartitionIndex(0)
+    if request.hasKeyless {
+      keyless = lane.keylessTurns.coming(in: topic)
+      lane.keylessTurns.used(keyless, in: topic)
+    }
+    let now = wallClock()
     let effort = ProducePlan.effort(for: request, topic.configuration)
     if effort == .little {
       let allowance = request.batches.count > 0 ? lane.produceSpares.allowance.renewed(at: loop.now) : nil
       do throws(Refusal) {
         try ProducePlan.add(
-          request, to: &writes, topic: topic, now: now, turn: turn, allowance: allowance,
+          request, to: &writes, topic: topic, now: now, keyless: keyless, allowance: allowance,
           memory: lane.produceSpares.batchMemory)
         return beginWrites(topic)
       } catch {
@@ -148,17 +153,18 @@ final class ProduceOperation {
         guard allowance?.isUsedUp == true else { throw error }
       }
     }
-    planBesideLoop(request, topic, at: now, turn: turn, mayGrow: effort == .repacking)
+    planBesideLoop(request, topic, at: now, keyless: keyless, mayGrow: effort == .repacking)
   }
 
   private func planBesideLoop(
-    _ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, turn: Int, mayGrow: Bool
+    _ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, keyless: PartitionIndex,
+    mayGrow: Bool
   ) {
     let receivedBytes = request.batches.count
     lane.heavyPlans.add(mayGrow: mayGrow, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
-        try ProducePlan.add(request, to: &writes, topic: topic, now: now, turn: turn, memory: ByteCutter())
+        try ProducePlan.add(request, to: &writes, topic: topic, now: now, keyless: keyless, memory: ByteCutter())
         return writes
       }
     } completion: { plan in

@@ -37,11 +37,11 @@ enum ProducePlan {
   /// Compressed records of up to this many bytes are decompressed on the loop.
   private static let quickBytesMax = 16 << 10
 
-  /// Validates `request` and adds its parts to `writes`, sorted by partition. `turn` chooses the partition for records
+  /// Validates `request` and adds its parts to `writes`, sorted by partition. `keyless` is the partition for records
   /// without a key. `allowance` bounds decompression. Batches built from plain records are allocated in `memory`.
   static func add(
     _ request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], topic: CalledTopic, now: Timestamp,
-    turn: Int, allowance: UnpackAllowance? = nil, memory: ByteCutter
+    keyless: PartitionIndex, allowance: UnpackAllowance? = nil, memory: ByteCutter
   ) throws(Refusal) {
     if let batches = request.batches.slice, !batches.isEmpty {
       guard request.records.isEmpty else {
@@ -56,7 +56,7 @@ enum ProducePlan {
       let allowance = allowance ?? .request(ofBytes: batches.count)
       writes.append(try write(batches, to: PartitionIndex(partition), topic.configuration, allowance))
     } else {
-      try addRecords(of: request, to: &writes, topic, now, turn, memory)
+      try addRecords(of: request, to: &writes, topic, now, keyless, memory)
     }
   }
 
@@ -228,7 +228,7 @@ enum ProducePlan {
 
   private static func addRecords(
     of request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], _ topic: CalledTopic, _ now: Timestamp,
-    _ turn: Int, _ memory: ByteCutter
+    _ keyless: PartitionIndex, _ memory: ByteCutter
   ) throws(Refusal) {
     let records = request.records
     guard !records.isEmpty else {
@@ -245,7 +245,6 @@ enum ProducePlan {
     }
     let configuration = topic.configuration
     let named = request.partition.map { PartitionIndex($0) }
-    let keyless = named ?? topic.partition(inTurn: turn)
     if let only = named ?? topic.partition(ofAll: records, keyless: keyless) {
       return writes.append(try write(records, all, isAll: true, to: only, configuration, now, producer, memory))
     }
