@@ -154,11 +154,23 @@ def test_records_without_a_key_go_to_all_partitions_whatever_is_written_between_
     assert list(chosen.values()) == 2 * [[0, 1, 2, 3, 0, 1, 2, 3]]
 
 
-def test_records_without_a_key_that_arrive_together_fill_one_batch_after_the_other(cluster, name):
+def streamed(cluster, requests):
+    def give():
+        with held(cluster):
+            yield from requests
+
+    stub = cluster.broker()
+    # A suspended broker would not finish the handshake.
+    list(stub.ProduceStream(iter([]), timeout=30))
+    return list(stub.ProduceStream(give(), timeout=30))
+
+
+@pytest.mark.parametrize("send", [at_once, streamed])
+def test_records_without_a_key_that_arrive_together_fill_one_batch_after_the_other(cluster, name, send):
     cluster.create_topic(name, partitions=1000, on=[1])
     request = broker.ProduceRequest(topic=name, records=[record(bytes(1000))])
-    counts = Counter(answer.partitions[0].partition for answer in at_once(cluster, [request] * 500))
-    assert len(counts) < 250 and max(counts.values()) <= 16
+    counts = Counter(answer.partitions[0].partition for answer in send(cluster, [request] * 200))
+    assert len(counts) < 100 and max(counts.values()) <= 16
 
 
 def test_forwarded_calls_keep_their_own_deadlines_and_wishes(cluster, name):

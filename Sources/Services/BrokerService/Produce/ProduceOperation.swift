@@ -135,8 +135,9 @@ final class ProduceOperation {
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic) throws(Refusal) {
     var keyless = PartitionIndex(0)
     if request.hasKeyless {
-      keyless = lane.keylessTurns.coming(in: topic)
-      lane.keylessTurns.used(keyless, in: topic)
+      let turn = lane.keylessTurns.turn(for: request.records.sizeMax, in: topic, at: arrived)
+      lane.keylessTurns.take(turn, in: topic)
+      keyless = turn.partition
     }
     let now = wallClock()
     let effort = ProducePlan.effort(for: request, topic.configuration)

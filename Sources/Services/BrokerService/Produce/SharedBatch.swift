@@ -59,13 +59,11 @@ final class SharedBatch {
     waitingNumber = lane.await(self)
   }
 
-  func hasRoom(for count: Int) -> Bool {
-    writer.sizeInBytes - RecordBatchHeader.byteCount + count <= terms.topic.sharedBytesMax
-  }
-
   /// Returns true if this many bytes of records for the same partition are to be added next.
   func admit(_ count: Int, on other: Terms) -> Bool {
-    guard other.acks == terms.acks, other.calls === terms.calls, hasRoom(for: count) else { return false }
+    guard other.acks == terms.acks, other.calls === terms.calls,
+      writer.sizeInBytes - RecordBatchHeader.byteCount + count <= terms.topic.sharedBytesMax
+    else { return false }
     guard let origin = other.origin else { return terms.origin == nil }
     return terms.origin?.add(origin, at: lane.loop.now) == true
   }

@@ -1,5 +1,4 @@
 internal import Bytes
-internal import ClusterMetadata
 internal import Messages
 internal import Model
 internal import Partition
@@ -12,8 +11,7 @@ internal import Transport
 ///
 /// Many plain clients send one record a call. With a batch each, such a record would bring a header of 61 bytes, and
 /// cost a decision, a disk operation and a checksum on every replica and in every reader. No call waits for others: a
-/// batch is appended when the tick ends, or forwarded if another broker leads. Records without a key fill one batch before
-/// the next partition has its turn, as with the sticky partitioner of Kafka's clients.
+/// batch is appended when the tick ends, or forwarded if another broker leads.
 ///
 /// A call takes part only if nothing speaks against its records, so that it cannot make the others fail. All other
 /// calls are left to `ProduceOperation`, which knows what to tell them.
@@ -26,8 +24,6 @@ final class SharedBatches: DeferredWork {
   private var gathered: [SharedBatch] = []
   /// The last of them for each partition.
   private var latest: [TopicPartition: SharedBatch] = [:]
-  /// For each topic, the batch that has last taken records without a key.
-  private var sticky: [TopicID: SharedBatch] = [:]
   /// When the tick's first call arrived.
   private var now = Timestamp(0)
 
@@ -40,19 +36,17 @@ final class SharedBatches: DeferredWork {
     else { return false }
     if gathered.isEmpty { now = wallClock() }
     guard let bytes = size(of: request.records, in: topic) else { return false }
-    let keyless = request.hasKeyless ? keylessPartition(for: bytes, in: topic, lane) : nil
-    guard let partition = partition(of: request, topic, keyless: keyless), let leader = topic.leader(of: partition)
+    let turn = request.hasKeyless ? lane.keylessTurns.turn(for: bytes, in: topic, at: lane.loop.now) : nil
+    guard let partition = partition(of: request, topic, keyless: turn?.partition),
+      let leader = topic.leader(of: partition)
     else { return false }
     var terms = SharedBatch.Terms(calls: calls, topic: topic, place: topic.place(partition), acks: acks)
     if leader != calls.id {
       guard let origin = SharedOrigin(call.context, at: lane.loop.now) else { return false }
       terms.origin = origin
     }
-    let batch = batch(for: bytes, terms, on: lane)
-    batch.add(request, bytes: bytes, for: call, at: now)
-    if keyless != nil, sticky.updateValue(batch, forKey: topic.topic.id) !== batch {
-      lane.keylessTurns.used(partition, in: topic)
-    }
+    if let turn { lane.keylessTurns.take(turn, in: topic) }
+    batch(for: bytes, terms, on: lane).add(request, bytes: bytes, for: call, at: now)
     return true
   }
 
@@ -67,11 +61,6 @@ final class SharedBatches: DeferredWork {
       else { return nil }
     }
     return bytes
-  }
-
-  private func keylessPartition(for bytes: Int, in topic: CalledTopic, _ lane: BrokerLane) -> PartitionIndex {
-    if let batch = sticky[topic.topic.id], batch.hasRoom(for: bytes) { return batch.place.partition }
-    return lane.keylessTurns.coming(in: topic)
   }
 
   /// The partition of all the records; nil if it does not exist, or they go to several.
@@ -100,7 +89,6 @@ final class SharedBatches: DeferredWork {
   /// Appends the batches gathered so far.
   func appendAll() {
     for batch in gathered { latest[batch.place] = nil }
-    if !sticky.isEmpty { sticky.removeAll(keepingCapacity: true) }
     for batch in gathered { batch.append() }
     gathered.removeAll(keepingCapacity: true)
   }
