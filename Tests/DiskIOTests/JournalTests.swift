@@ -41,6 +41,16 @@ struct JournalTests {
     }
   }
 
+  /// Appends to a hundred logs at a time, which fits into a group of the journal.
+  private func append(_ content: [UInt8], toEach logs: [TestLog]) async throws {
+    for first in stride(from: 0, to: logs.count, by: 100) {
+      try await withThrowingTaskGroup(of: Void.self) { group in
+        for log in logs[first...].prefix(100) { group.addTask { _ = try await log.append([content]) } }
+        try await group.waitForAll()
+      }
+    }
+  }
+
   @Test("makes small writes to many logs durable by few syncs, and has them back after a loss of power")
   func smallWrites() async throws {
     let bench = try Workbench()
@@ -50,10 +60,7 @@ struct JournalTests {
     for index in 0..<Self.logsCount { logs.append(try await bench.open(folder, index)) }
     _ = try await logs[0].append([batch()])
     let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      for log in logs { group.addTask { _ = try await log.append([batch(2)]) } }
-      try await group.waitForAll()
-    }
+    try await append(batch(2), toEach: logs)
     syncs.end()
     #expect(syncs.seenCount > 0 && syncs.seenCount < Int(Self.logsCount))
     #expect(syncs.file.isEmpty || syncs.file.contains("journal-"), "\(syncs.file)")
@@ -302,12 +309,7 @@ struct JournalTests {
     var rounds = 0
     while try journals(of: bench).allSatisfy({ $0.size <= 8 << 20 }) {
       try #require(rounds < 50)
-      for first in stride(from: 0, to: logs.count, by: 100) {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-          for log in logs[first..<first + 100] { group.addTask { _ = try await log.append([content]) } }
-          try await group.waitForAll()
-        }
-      }
+      try await append(content, toEach: logs)
       rounds += 1
     }
     // The last three rounds are in the longer file even if each batch took a block of it.
@@ -320,6 +322,22 @@ struct JournalTests {
     #expect((logs.count...2 * logs.count).contains(writes.seenCount) && !again.hasLostWrites)
     let expected = (0..<Int64(rounds)).flatMap { stamped(content, $0) }
     for index: Int32 in 0..<500 { #expect(try await next.open(again, index).read(0) == expected) }
+  }
+
+  @Test("writes back the logs of a long turn in slices")
+  func slices() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    var logs: [TestLog] = []
+    for index: Int32 in 0..<400 { logs.append(try await bench.open(folder, index)) }
+    let content = try batch(1, bytes: 4000)
+    try await append(content, toEach: logs)
+    let syncs = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)
+    defer { syncs.end() }
+    // More than a turn, and less than a log takes to be written back by itself.
+    for _ in 0..<14 { try await append(content, toEach: logs) }
+    try await until("a start for each log, and a wait for each MiB") { syncs.seenCount >= logs.count + 12 }
   }
 
   @Test("has files of their whole length where much is written, and loses nothing on the way there")

@@ -15,8 +15,8 @@ internal import Synchronization
 /// This relies on logs being append-only: a position in a file never gets different bytes. Where that does not hold,
 /// because a file is truncated or its name is reused, the journal must `forget` it first.
 final class Journal: Sendable {
-  /// How much of a file is allocated. A sync takes the disk three writes while the file is growing, but only one once
-  /// it is whole.
+  /// How much of a file's least length is allocated. A sync takes the disk three writes where it makes the file grow,
+  /// and only one elsewhere.
   private enum Length { case growing, beingWritten, whole, short }
 
   /// One of the two alternating files.
@@ -76,7 +76,12 @@ final class Journal: Sendable {
   /// The size at which the other file takes over. The least is allocated ahead.
   private static let turnBytes = (8 << 20)...(64 << 20)
   /// Each turn costs a write to every log that it covers, however little that has got. So turns last longer with more logs.
+  /// With much more for each, the first sync of a checkpoint would hold up the writes for long.
   private static let turnBytesPerLog = 32 << 10
+  /// How much of a long turn the disk is given at a time, when the logs' own files are written back.
+  private static let sliceBytes = 1 << 20
+  /// With less for each log, slices would double the disk's requests, and the last sync would take nearly as long.
+  private static let slicedBytesPerLogMin = 16 << 10
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
   private static let growingBytes = 256 << 10
   /// Groups up to this size always go to the journal.
@@ -135,7 +140,10 @@ final class Journal: Sendable {
         return .success(())
       } catch {
         // Out of space or descriptors: the logs' own files can still be synced.
-        if error.isPassing { return nil }
+        if error.isPassing {
+          state.halves[state.current].bytesMax = Self.turnBytes.lowerBound
+          return nil
+        }
         state.failure = error
         return .failure(error)
       }
@@ -227,9 +235,10 @@ final class Journal: Sendable {
 
   /// Syncs the logs' own files, so that this file is no longer needed, and clears it.
   private func settle(_ half: Int, _ epoch: UInt64) {
-    do throws(LogFailure) { try SystemCalls.syncDisk(descriptors.settling, folder: folder) } catch {
-      return fail(error)
-    }
+    do throws(LogFailure) {
+      try writeBackInSlices(half)
+      try SystemCalls.syncDisk(descriptors.settling, folder: folder)
+    } catch { return fail(error) }
     let path = state.withLock { state -> String? in
       guard state.failure == nil, state.halves[half].epoch == epoch else { return nil }
       state.halves[half].isSettled = true
@@ -246,6 +255,21 @@ final class Journal: Sendable {
       state.withLock { $0.halves[half].places = [] }
     } catch {
       if !error.isPassing { fail(error) }
+    }
+  }
+
+  /// Writes back the logs of a long turn a few at a time. All at once, they would hold up the journal's own syncs.
+  private func writeBackInSlices(_ half: Int) throws(LogFailure) {
+    let (places, bytes) = state.withLock { ($0.halves[half].places, $0.halves[half].end) }
+    guard bytes > Self.turnBytes.lowerBound, bytes >= places.count * Self.slicedBytesPerLogMin else { return }
+    let sliceCount = max(1, places.count * Self.sliceBytes / bytes)
+    for (index, place) in places.enumerated() where !state.withLock({ $0.isOver }) {
+      let path = place.path(in: folder)
+      // The sync of the whole disk covers whatever is left out here.
+      guard let descriptor = try? SystemCalls.open(path, flags: 0) else { continue }
+      let file = FileReference(descriptor: descriptor) { close($0) }
+      try SystemCalls.beginSync(file, name: path)
+      if (index + 1).isMultiple(of: sliceCount) { try SystemCalls.syncData(file, name: path) }
     }
   }
 

@@ -6,6 +6,9 @@ internal import SegmentedLog
 struct JournalPlace: Hashable {
   let partition: TopicPartition
   let segment: SegmentID
+
+  /// The file's path in a disk folder.
+  func path(in folder: String) -> String { "\(folder)/\(partition)/\(LogFile.records(segment).name)" }
 }
 
 /// Bytes written to a log and copied to a journal.

@@ -92,7 +92,7 @@ enum JournalReplay {
 
   /// Returns false if a run has been left out, because it lies beyond the file's end.
   private static func write(_ runs: [Run], to place: JournalPlace, in folder: String) throws(LogFailure) -> Bool {
-    let path = "\(folder)/\(place.partition)/\(LogFile.records(place.segment).name)"
+    let path = place.path(in: folder)
     // The file has since been deleted, with its log or by retention.
     guard var size = try SystemCalls.size(path) else { return true }
     let descriptor = try SystemCalls.open(path, flags: 0)
