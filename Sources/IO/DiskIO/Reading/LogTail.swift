@@ -96,8 +96,8 @@ struct LogTail {
     let isLarge = count > Self.smallBytesMax
     removeOld(keeping: isLarge ? memory.room(forLarge: true) / 2 : 0, highWatermark)
     let most = isLarge ? Self.largeChunkBytesMax : Self.smallChunkBytes.upperBound
-    // The share of a log shrinks as more of them want some.
-    let share = memory.room(forLarge: isLarge) / (isLarge ? 16 : 128)
+    // The share of a log shrinks as more of them want some. Followers leave most of the memory to consumers.
+    let share = memory.room(forLarge: isLarge) / (isLarge ? 16 : interest == .none ? 1024 : 128)
     let wanted = min(max(4 * count, 2 * (chunks.last?.storage.capacity ?? 0)), most, share)
     guard let storage = memory.take(max(wanted, count, Self.smallChunkBytes.lowerBound), forLarge: isLarge) else {
       return false

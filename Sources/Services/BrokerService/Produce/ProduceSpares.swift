@@ -5,9 +5,10 @@ final class ProduceSpares {
   var operations = Spares<ProduceOperation>(countMax: 1024)
   var carriers = Spares<AppendElsewhere>(countMax: 1024)
   var sharedBatches = Spares<SharedBatch>(countMax: 256)
-  /// Memory for the batches of single requests. Its chunks are small, because one that waits for a leader holds its own.
+  /// Memory for the batches of single requests, and forwarded ones. Its chunks are small, because one that waits for a
+  /// leader holds its own.
   let batchMemory = ByteCutter()
-  /// Memory for shared batches, in use until they are on disk.
+  /// Memory for shared batches that stay here, in use until they are on disk.
   let sharedBatchMemory = ByteCutter(chunkBytes: 128 << 10)
   let allowance = UnpackAllowance.quick
 

@@ -87,7 +87,7 @@ final class SharedBatch {
         maxTimestamp: newest))
   }
 
-  /// Hands the batch to its partition.
+  /// Hands the batch to its partition, here or at another broker.
   func append() {
     var header = bytes.withUnsafeMutableBytes { writer.finish($0) }
     var batch = bytes
@@ -97,7 +97,8 @@ final class SharedBatch {
       }
     }
     let count = header.sizeInBytes
-    let (storage, offset) = lane.produceSpares.sharedBatchMemory.room(for: count)
+    let memory = terms.origin == nil ? lane.produceSpares.sharedBatchMemory : lane.produceSpares.batchMemory
+    let (storage, offset) = memory.room(for: count)
     (storage.base + offset).copyMemory(from: batch, byteCount: count)
     let slice = ByteSlice(storage, offset: offset, count: count)
     if let origin = terms.origin.take() { return forward(slice, header, from: origin) }
