@@ -9,12 +9,12 @@ struct OpenRequestsTests {
   func numbers() {
     var requests = OpenRequests<String>()
     let (first, second) = (requests.insert("first"), requests.insert("second"))
-    #expect(requests[first] == "first" && requests[second] == "second")
+    #expect(requests.ids { $0 == "first" } == [first] && requests.ids { $0 == "second" } == [second])
     #expect(requests.remove(first) == "first" && requests.remove(first) == nil)
     let third = requests.insert("third")
-    #expect(requests[first] == nil && requests[third] == "third")
+    #expect(requests.remove(first) == nil && requests.ids { $0 == "third" } == [third])
     #expect(Set([first, second, third, requests.nameOfAnother()]).count == 4)
-    #expect(requests.contains { $0 == "second" } && !requests.contains { $0 == "first" })
+    #expect(requests.ids { _ in true } == [third, second])
   }
 
   @Test("leave no memory behind when all of them have been taken out, and no number comes again")
@@ -22,19 +22,18 @@ struct OpenRequestsTests {
     var requests = OpenRequests<Int>()
     let old = requests.insert(1)
     requests.rest()
-    #expect(!requests.isEmpty && requests[old] == 1)
-    _ = requests.remove(old)
+    #expect(!requests.isEmpty && requests.remove(old) == 1)
     requests.rest()
-    #expect(requests.isEmpty && requests[old] == nil && requests.remove(old) == nil)
+    #expect(requests.isEmpty && requests.remove(old) == nil)
     let new = requests.insert(2)
-    #expect(new != old && requests[old] == nil && requests[new] == 2)
+    #expect(new != old && requests.remove(old) == nil && requests.remove(new) == 2)
   }
 
   @Test("that somebody else keeps are not among them")
   func others() {
     var requests = OpenRequests<Int>()
     let other = requests.nameOfAnother()
-    #expect(requests[other] == nil && requests.remove(other) == nil && requests.isEmpty)
+    #expect(requests.remove(other) == nil && requests.isEmpty)
   }
 }
 

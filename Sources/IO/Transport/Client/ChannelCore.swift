@@ -165,7 +165,7 @@ final class ChannelCore {
     }
   }
 
-  /// Schedules `pump`, because streams must not be opened within the session's callbacks.
+  /// Schedules `pump`, so that the session has finished with the event that makes room for more streams.
   private func schedulePump() {
     guard waiting.count > 0, !isPumpScheduled else { return }
     isPumpScheduled = true

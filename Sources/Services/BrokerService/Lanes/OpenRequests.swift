@@ -31,11 +31,6 @@ struct OpenRequests<Value> {
   /// An id for a request that is stored elsewhere.
   mutating func nameOfAnother() -> RequestID { nextID(at: Int(UInt32.max)) }
 
-  /// The request, or nil if it has been answered.
-  subscript(id: RequestID) -> Value? {
-    place(of: id).flatMap { places[$0].value }
-  }
-
   /// Changes the request, unless it has been answered.
   mutating func change(_ id: RequestID, _ body: (inout Value) -> Void) {
     if let place = place(of: id), places[place].value != nil { body(&places[place].value!) }
@@ -47,10 +42,6 @@ struct OpenRequests<Value> {
     let value = places[place].value.take()
     if value != nil { free.append(place) }
     return value
-  }
-
-  func contains(where isWanted: (Value) -> Bool) -> Bool {
-    places.contains { $0.value.map(isWanted) ?? false }
   }
 
   func ids(where isWanted: (Value) -> Bool) -> [RequestID] {
