@@ -59,6 +59,19 @@ struct JournalGroupTests {
     #expect(bytes.withUnsafeBytes { JournalGroup($0) } == nil)
   }
 
+  @Test("that is larger than any that is written is none", arguments: [0, 1])
+  func tooLarge(excess: Int) {
+    let slice = ByteSlice([UInt8](repeating: 1, count: JournalGroup.bytesMax - 28 - 44 + excess))
+    var parts = WriteParts()
+    parts.append(slice)
+    let place = JournalPlace(partition: Workbench.partition(0), segment: SegmentID(.zero))
+    let bytes = withExtendedLifetime(slice) {
+      Self.laid([JournalPiece(place: place, position: 0, bytes: parts)], epoch: 1)
+    }
+    #expect(bytes.withUnsafeBytes { JournalGroup($0) == nil } == (excess > 0))
+    #expect(JournalGroup.bytesMax <= AlignedMemory().byteCount)
+  }
+
   @Test("that is cut short or has one wrong bit is none")
   func damage() {
     let slice = ByteSlice(Array("some bytes".utf8))

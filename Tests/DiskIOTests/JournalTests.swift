@@ -324,6 +324,28 @@ struct JournalTests {
     for index: Int32 in 0..<500 { #expect(try await next.open(again, index).read(0) == expected) }
   }
 
+  @Test("goes on when a file cannot grow, and lets it grow again in its next turn")
+  func growing() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    var logs: [TestLog] = []
+    for index: Int32 in 0..<400 { logs.append(try await bench.open(folder, index)) }
+    let content = try batch(1, bytes: 3000)
+    func write(untilBothHave bytes: Int) async throws {
+      for _ in 0..<100 where try journals(of: bench).count(where: { $0.size >= bytes }) < 2 {
+        try await append(content, toEach: logs)
+      }
+      #expect(try journals(of: bench).count { $0.size >= bytes } == 2)
+    }
+    try await write(untilBothHave: 8 << 20)
+    let full = Fault(.full, "\(bench.path)/journal-*", calls: faulty_write)
+    try await append(content, toEach: logs)
+    full.end()
+    #expect(full.changedCount == 1)
+    try await write(untilBothHave: 9 << 20)
+  }
+
   @Test("writes back the logs of a long turn in slices")
   func slices() async throws {
     let bench = try Workbench()

@@ -127,6 +127,27 @@ struct LogTailTests {
     try await log.close()
   }
 
+  @Test("followers of many logs leave memory for the consumers of large batches")
+  func manyFollowers() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let content = try batch(1, bytes: 8000)
+    var logs: [TestLog] = []
+    for index: Int32 in 0..<300 {
+      let log = try await bench.open(folder, index)
+      logs.append(log)
+      _ = try await log.append([content])
+      try await log.get { _ = try $0.read(from: .zero, bytesMax: 1 << 20, below: $0.writtenEndOffset, by: .follower) }
+      _ = try await log.append([[UInt8]](repeating: content, count: 8), sync: .never)
+    }
+    let log = try await bench.open(folder, 300)
+    #expect(try await read(log, .zero) == nil)
+    _ = try await log.append([batch(1, bytes: 1_000_000)])
+    #expect(try await read(log, .zero)?.isInMemory == true)
+    #expect(try await read(logs[0], Offset(8))?.isInMemory == true)
+  }
+
   @Test("large batches stay until they are acknowledged, and are no longer copied for consumers that fall behind")
   func largeInFlight() async throws {
     let bench = try Workbench()

@@ -126,10 +126,11 @@ final class Journal: Sendable {
 
   // MARK: The writing thread's side
 
-  /// Makes the pieces durable, using `memory` as the buffer. Returns nil if they have to be synced in place.
+  /// Makes the pieces durable, using `memory` as the buffer, which must have room for any group. Returns nil if they have
+  /// to be synced in place.
   func append(_ pieces: [JournalPiece], by memory: AlignedMemory) -> Result<Void, LogFailure>? {
     let size = JournalGroup.size(of: pieces)
-    let isSmall = size <= max(Self.smallBytes, min(pieces.count * Self.pieceBytesMax, memory.byteCount))
+    let isSmall = size <= max(Self.smallBytes, min(pieces.count * Self.pieceBytesMax, JournalGroup.bytesMax))
     return state.withLock { (state) -> Result<Void, LogFailure>? in
       if let failure = state.failure { return .failure(failure) }
       guard isSmall, !state.isOver, makeRoom(size, &state) else { return nil }
@@ -239,8 +240,10 @@ final class Journal: Sendable {
       try writeBackInSlices(half)
       try SystemCalls.syncDisk(descriptors.settling, folder: folder)
     } catch { return fail(error) }
+    let bytesMax = max((try? room()) ?? 0, Self.turnBytes.lowerBound)
     let path = state.withLock { state -> String? in
       guard state.failure == nil, state.halves[half].epoch == epoch else { return nil }
+      if state.halves[half].length == .whole { state.halves[half].bytesMax = bytesMax }
       state.halves[half].isSettled = true
       state.halves[half].isBeingCleared = !state.halves[half].places.isEmpty
       return state.halves[half].isBeingCleared ? state.halves[half].path : nil
@@ -281,10 +284,14 @@ final class Journal: Sendable {
     jobs.append(.lengthen(self, half: next, path: state.halves[next].path))
   }
 
+  /// How large a file may become now: it takes at most a hundredth of the free space.
+  private func room() throws(LogFailure) -> Int {
+    min(try SystemCalls.space(of: folder).free / 100, Self.turnBytes.upperBound)
+  }
+
   private func lengthen(_ half: Int, _ path: String) {
     let outcome = Result { () throws(LogFailure) in
-      // The file may take a hundredth of the free space.
-      let (room, length) = (try SystemCalls.space(of: folder).free / 100, Self.turnBytes.lowerBound)
+      let (room, length) = (try room(), Self.turnBytes.lowerBound)
       guard room > length else { return (Length.short, length) }
       // A separate descriptor, so that a thread clearing the file meanwhile also sees write-back errors.
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
@@ -296,7 +303,7 @@ final class Journal: Sendable {
         try SystemCalls.write(descriptor, Array(zeros.prefix(length - position)), at: position, file: path)
         try SystemCalls.syncData(descriptor, file: path)
       }
-      return (.whole, min(room, Self.turnBytes.upperBound))
+      return (.whole, room)
     }
     state.withLock { state in
       switch outcome {

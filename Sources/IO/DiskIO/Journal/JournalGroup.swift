@@ -29,6 +29,8 @@ struct JournalGroup {
   static let blockBytes = 4096
   /// The length of a group without pieces, before it is padded.
   static let headBytes = 28
+  /// The largest size. Without it, records that pose as groups could have a replay checksum a file's rest at each block.
+  static let bytesMax = 1 << 20
   private static let kind: UInt32 = 0x4e57_4a47
   private static let version: UInt16 = 1
   private static let pieceBytes = 44
@@ -95,7 +97,7 @@ struct JournalGroup {
   init?(_ bytes: UnsafeRawBufferPointer) {
     guard Self.hasHead(bytes) else { return nil }
     let length = Int(bytes.bigEndian(UInt32.self, at: 12))
-    guard length >= Self.headBytes, length <= bytes.count,
+    guard length >= Self.headBytes, length <= min(bytes.count, Self.bytesMax),
       bytes.bigEndian(UInt32.self, at: 4) == CRC32C.checksum(of: bytes.part(8..<length)),
       bytes.bigEndian(UInt16.self, at: 8) == Self.version
     else { return nil }
