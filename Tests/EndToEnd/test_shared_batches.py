@@ -1,7 +1,8 @@
-"""Small `Produce` calls that arrive together share a batch. Each caller still gets the answer for its own records."""
+"""Small produce requests that arrive together share a batch. Each caller still gets the answer for its own records."""
 
 import contextlib
 import os
+import random
 import signal
 import threading
 import time
@@ -13,6 +14,7 @@ import pytest
 from Harness import stubs
 from Harness.admin import active, partition
 from Harness.cluster import Cluster, suspend, until
+from Harness.http2 import PREFACE, Peer, frame, headers_of
 from Harness.records import read_answers, record
 from Harness.stubs import broker, types
 
@@ -58,6 +60,33 @@ def at_once(cluster, requests):
     return outcomes
 
 
+def streamed(cluster, requests):
+    """Sends the requests in one stream, 200 at a time. Returns the answers."""
+
+    def give():
+        for start in range(0, len(requests), 200):
+            with held(cluster):
+                yield from requests[start : start + 200]
+            until("the answers", lambda start=start: len(answers) >= min(start + 200, len(requests)))
+
+    stub, answers = cluster.broker(), []
+    # A suspended broker would not finish the handshake.
+    list(stub.ProduceStream(iter([]), timeout=30))
+    for answer in stub.ProduceStream(give(), timeout=60):
+        answers.append(answer)
+    return answers
+
+
+@pytest.fixture(params=[at_once, streamed])
+def send(request):
+    return request.param
+
+
+def reason(outcome):
+    """Why a call or a request in a stream was refused; empty if it was not."""
+    return stubs.reason(outcome) if isinstance(outcome, grpc.RpcError) else outcome.error.reason
+
+
 def by_place(cluster, topic):
     return {(answer.partition, r.offset): r for answer in read_answers(cluster, topic) for r in answer.records}
 
@@ -71,7 +100,7 @@ def batch_sizes(cluster, topic):
 
 
 @pytest.mark.parametrize("codec, attributes", [("producer", 0), ("zstd", 4)])
-def test_each_caller_is_told_where_its_own_records_are(cluster, name, leader, codec, attributes):
+def test_each_caller_is_told_where_its_own_records_are(cluster, name, leader, send, codec, attributes):
     cluster.create_topic(name, partitions=3, on=leader, **{"compression.type": codec})
 
     def request(n):
@@ -84,7 +113,7 @@ def test_each_caller_is_told_where_its_own_records_are(cluster, name, leader, co
         )
 
     requests = [request(n) for n in range(2000)]
-    answers = at_once(cluster, requests)
+    answers = send(cluster, requests)
     found = by_place(cluster, name)
     assert len(found) == sum(len(request.records) for request in requests)
     assert len(batch_sizes(cluster, name)) < len(requests) / 2
@@ -110,13 +139,13 @@ def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name, leader
     assert len(sizes) < 1500 and max(sizes) <= 2000
 
 
-def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name, leader):
+def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name, leader, send):
     cluster.create_topic(name, on=leader, **{"cleanup.policy": "compact"})
     tomorrow = int(time.time() + 86_400) * 1000
     wrong = [record(b"no key"), record(b"", b"k", timestamp_ms=-5), record(b"", b"k", timestamp_ms=tomorrow)]
     records = [wrong[n % 3] if n % 7 == 0 else record(b"%d" % n, b"%d" % n) for n in range(1000)]
-    answers = at_once(cluster, [broker.ProduceRequest(topic=name, records=[r]) for r in records])
-    refused = {n: stubs.error_info(error).reason for n, error in enumerate(answers) if isinstance(error, grpc.RpcError)}
+    answers = send(cluster, [broker.ProduceRequest(topic=name, records=[r]) for r in records])
+    refused = {n: reason(answer) for n, answer in enumerate(answers) if reason(answer)}
     assert refused == dict.fromkeys(range(0, 1000, 7), "INVALID_REQUEST")
     assert sorted(int(r.value) for r in by_place(cluster, name).values()) == [n for n in range(1000) if n % 7]
 
@@ -133,10 +162,56 @@ def test_a_call_that_cannot_share_does_not_overtake_one_that_does(cluster, name,
     assert [call.result().partitions[0].base_offset for call in calls] == [1, 2, 3, 4]
 
 
-def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, name, leader):
+def test_a_stream_keeps_the_order_of_each_partition_among_all_kinds_of_requests(cluster, name, leader):
+    cluster.create_topic(name, partitions=3, on=leader)
+    dice = random.Random(1)
+
+    def request(n):
+        kind = dice.choice(["large", "spread", "hasty", "patient", "keyed", "keyless"] + 10 * ["named"])
+        keys = {"spread": [b"a", b"b", b"c", b"d"], "keyed": [b"%d" % n]}.get(kind, [None])
+        return broker.ProduceRequest(
+            topic=name, correlation_id=n, partition=None if kind in ("spread", "keyed", "keyless") else n % 3,
+            acks=broker.ACKS_LEADER if kind == "hasty" else broker.ACKS_ALL,
+            timeout={"seconds": 20} if kind == "patient" else None,
+            records=[record(b"%d" % n + b" " * 5000 * (kind == "large"), key) for key in keys],
+        )  # fmt: skip
+
+    requests = [request(n) for n in range(1000)]
+    answers = streamed(cluster, requests)
+    found = {place: int(r.value) for place, r in by_place(cluster, name).items()}
+    assert [answer.correlation_id for answer in answers] == list(range(1000))
+    assert len(found) == sum(len(request.records) for request in requests)
+    assert all(found[part.partition, part.base_offset] == a.correlation_id for a in answers for part in a.partitions)
+    assert all(found.get((number, offset - 1), 0) <= n for (number, offset), n in found.items())
+
+
+def test_each_request_of_a_stream_is_answered_and_counted_if_its_batch_is_refused(cluster, name):
+    cluster.create_topic(name, on=[1])
+    names = [f"newswire_broker_produce_{what}" for what in ("requests_total", "refusals_total", "seconds_count")]
+    before = [cluster.metric(each) for each in names]
+    requests = [
+        broker.ProduceRequest(topic=name, records=[record(b"")], correlation_id=n, timeout={"seconds": 1 - n // 150 * 2})
+        for n in range(200)
+    ]
+    answers = [(answer.correlation_id, reason(answer)) for answer in streamed(cluster, requests)]
+    assert answers == list(enumerate(150 * [""] + 50 * ["INVALID_REQUEST"]))
+    assert [cluster.metric(each) - count for each, count in zip(names, before, strict=True)] == [200, 50, 150]
+
+
+def test_what_a_stream_has_sent_is_written_although_it_is_cancelled_at_once(cluster, name):
+    cluster.create_topic(name, on=[1])
+    message = broker.ProduceRequest(topic=name, records=[record(b"last words")], acks=broker.ACKS_NONE).SerializeToString()
+    begin = PREFACE + frame(4) + frame(1, 4, 1, headers_of(b"/newswire.v1.Broker/ProduceStream"))
+    cancel = frame(3, 0, 1, (8).to_bytes(4, "big"))
+    with Peer(cluster) as peer:
+        assert peer.send(begin + frame(0, 0, 1, 3 * (len(message).to_bytes(5, "big") + message)) + cancel)
+        until("the records", lambda: len(by_place(cluster, name)) == 3)
+
+
+def test_the_time_of_the_leader_is_reported_where_the_topic_uses_it(cluster, name, leader, send):
     cluster.create_topic(name, on=leader, **{"message.timestamp.type": "LogAppendTime"})
     requests = [broker.ProduceRequest(topic=name, records=[record(b"", timestamp_ms=5)])] * 200
-    parts = [answer.partitions[0] for answer in at_once(cluster, requests)]
+    parts = [answer.partitions[0] for answer in send(cluster, requests)]
     found = by_place(cluster, name)
     assert all(5 < part.timestamp_ms == found[0, part.base_offset].timestamp_ms for part in parts)
 
@@ -154,18 +229,6 @@ def test_records_without_a_key_go_to_all_partitions_whatever_is_written_between_
     assert list(chosen.values()) == 2 * [[0, 1, 2, 3, 0, 1, 2, 3]]
 
 
-def streamed(cluster, requests):
-    def give():
-        with held(cluster):
-            yield from requests
-
-    stub = cluster.broker()
-    # A suspended broker would not finish the handshake.
-    list(stub.ProduceStream(iter([]), timeout=30))
-    return list(stub.ProduceStream(give(), timeout=30))
-
-
-@pytest.mark.parametrize("send", [at_once, streamed])
 def test_records_without_a_key_that_arrive_together_fill_one_batch_after_the_other(cluster, name, send):
     cluster.create_topic(name, partitions=1000, on=[1])
     request = broker.ProduceRequest(topic=name, records=[record(bytes(1000))])

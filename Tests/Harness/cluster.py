@@ -10,6 +10,7 @@ import socket
 import subprocess
 import tempfile
 import time
+import urllib.request
 from pathlib import Path
 
 import grpc
@@ -234,6 +235,10 @@ class Cluster:
 
     def port(self, role, number=1):
         return self.port_base + {"coordinator": 0, "broker": 1, "group-coordinator": 2}[role] + 3 * (number - 1)
+
+    def metric(self, name, role="broker", number=1):
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.port(role, number) + 100}/metrics", timeout=30) as answer:
+            return next(float(line.split()[1]) for line in answer.read().decode().splitlines() if line.startswith(f"{name} "))
 
     def channel(self, role, number=1):
         """The shared channel to a node."""

@@ -144,7 +144,7 @@ struct ProduceForwarding: Sendable {
     }
     calls.metrics.recordsIn.add(writes.reduce(0) { $0 + $1.recordCount })
     var part = NewswireV1.ProducedPartition(partition: place.partition.rawValue)
-    if acks != .none { part.fill(outcome) }
+    part.fill(outcome, for: acks)
     return (part, calls.nodeName)
   }
 

@@ -331,7 +331,7 @@ final class ProduceOperation {
     switch outcome {
     case .success(let outcome):
       calls.metrics.recordsIn.add(writes[index].recordCount)
-      if acks != .none { parts[index].fill(outcome) }
+      parts[index].fill(outcome, for: acks)
       answered(index)
     case .failure(let refusal) where mayTryElsewhere(index, refusal):
       tryElsewhere(index, topic, after: refusal)
@@ -484,7 +484,9 @@ extension ProduceOperation {
 }
 
 extension NewswireV1.ProducedPartition {
-  mutating func fill(_ outcome: ProduceAcknowledgement) {
+  /// Says where the records are, unless the caller has not asked for that.
+  mutating func fill(_ outcome: ProduceAcknowledgement, for acks: Acks) {
+    guard acks != .none else { return }
     baseOffset = outcome.baseOffset?.rawValue ?? -1
     leaderEpoch = outcome.leaderEpoch.rawValue
     timestampMs = outcome.maxTimestamp.rawValue

@@ -5,6 +5,7 @@ final class ProduceSpares {
   var operations = Spares<ProduceOperation>(countMax: 1024)
   var carriers = Spares<AppendElsewhere>(countMax: 1024)
   var sharedBatches = Spares<SharedBatch>(countMax: 256)
+  var streamBatches = Spares<StreamBatch>(countMax: 256)
   /// Memory for the batches of single requests, and forwarded ones. Its chunks are small, because one that waits for a
   /// leader holds its own.
   let batchMemory = ByteCutter()
@@ -17,6 +18,7 @@ final class ProduceSpares {
     operations.removeAll()
     carriers.removeAll()
     sharedBatches.removeAll()
+    streamBatches.removeAll()
     batchMemory.rest()
     sharedBatchMemory.rest()
   }

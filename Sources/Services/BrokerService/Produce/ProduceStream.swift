@@ -7,14 +7,22 @@ internal import Transport
 
 /// One `ProduceStream` call. Requests are begun and answered in order, except for those marked as `unordered`.
 ///
-/// A request is begun once the previous one is on its way, where `ForwardWindow` keeps the order. Belongs to the call's
-/// loop.
-final class ProduceStream: StreamHandler {
+/// A request is begun once the previous one is on its way, where `ForwardWindow` keeps the order. Small ones for the same
+/// partition share a `StreamBatch` until then, or until the tick ends. Belongs to the call's loop.
+final class ProduceStream: StreamHandler, DeferredWork {
   private typealias API = NewswireV1
   private enum Slot {
     /// In progress, with roughly this many bytes of records.
     case underWay(Int)
     case answered(NewswireV1.ProduceResponse)
+    /// Its records are in this batch, which knows its response.
+    case sharing(StreamBatch)
+  }
+
+  /// What has not been begun.
+  private enum Write {
+    case request(NewswireV1.ProduceRequest)
+    case batch(StreamBatch)
   }
 
   /// Whether the next request can be begun.
@@ -33,7 +41,12 @@ final class ProduceStream: StreamHandler {
   private let call: StreamCall<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>
   private let calls: BrokerCalls
   private let lane: BrokerLane
-  private var waiting: [(request: NewswireV1.ProduceRequest, bytes: Int)] = []
+  /// Each with the number of its first request.
+  private var waiting: [(write: Write, number: Int)] = []
+  /// The waiting batches that a request can join without overtaking another for its partition.
+  private var open: [TopicPartition: StreamBatch] = [:]
+  /// When the tick's first request arrived; nil between ticks.
+  private var arrival: Timestamp?
   /// One slot per unanswered request, in order. The first one has the number `firstNumber`.
   private var slots: [Slot] = []
   private var firstNumber = 0
@@ -63,15 +76,10 @@ final class ProduceStream: StreamHandler {
 
   func onMessage(_ request: NewswireV1.ProduceRequest) {
     guard !isOver else { return }
-    let bytes = request.recordBytes
-    bytesUnderWay += bytes
     if request.unordered {
-      unorderedCount += 1
-      ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane)
-    } else {
-      waiting.append((request, bytes))
-      beginNext()
-      if bytes >= WritePace.writeBytesMin { saveMemory() }
+      beginUnordered(request)
+    } else if !share(request) {
+      enqueue(request)
     }
     holdCaller()
   }
@@ -85,16 +93,71 @@ final class ProduceStream: StreamHandler {
 
   func onClosed(_ end: CallEnd) { close() }
 
+  func finishDeferred() {
+    arrival = nil
+    beginNext()
+  }
+
   // MARK: In
+
+  private var nextNumber: Int { firstNumber + slots.count }
+
+  private func beginUnordered(_ request: NewswireV1.ProduceRequest) {
+    let bytes = request.recordBytes
+    bytesUnderWay += bytes
+    unorderedCount += 1
+    ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane)
+  }
+
+  private func enqueue(_ request: NewswireV1.ProduceRequest) {
+    let bytes = request.recordBytes
+    bytesUnderWay += bytes
+    if !open.isEmpty { open.removeAll(keepingCapacity: true) }
+    waiting.append((.request(request), nextNumber))
+    slots.append(.underWay(bytes))
+    beginNext()
+    if bytes >= WritePace.writeBytesMin { saveMemory() }
+  }
+
+  /// Adds the request's records to a batch. Returns false if the request is not fit for that.
+  private func share(_ request: NewswireV1.ProduceRequest) -> Bool {
+    let now = arrival ?? wallClock()
+    guard let small = SmallRequest(request, on: lane, at: now) else { return false }
+    if arrival == nil { lane.loop.finishLater(self) }
+    arrival = now
+    small.takeTurn(on: lane)
+    let batch = batch(for: small, timeout: request.timeout)
+    batch.add(request, bytesMax: small.bytes, at: now)
+    bytesUnderWay += small.bytes
+    slots.append(.sharing(batch))
+    return true
+  }
+
+  private func batch(for request: SmallRequest, timeout: GoogleProtobuf.Duration?) -> StreamBatch {
+    if let batch = open[request.place], batch.admits(request, timeout: timeout) { return batch }
+    let spares = lane.produceSpares
+    let batch = spares.streamBatches.take(or: StreamBatch(request))
+    batch.begin(with: request, timeout: timeout, at: lane.loop.now)
+    open[request.place] = batch
+    waiting.append((.batch(batch), nextNumber))
+    return batch
+  }
 
   private func beginNext() {
     while beginning == .nothing, !waiting.isEmpty {
-      let (request, bytes) = waiting.removeFirst()
-      let number = firstNumber + slots.count
-      slots.append(.underWay(bytes))
+      let (write, number) = waiting.removeFirst()
       beginning = .isUnderWay
-      ProduceOperation.begin(request, for: .stream(self, number), calls, on: lane, window: window)
+      ProduceOperation.begin(request(for: write), for: .stream(self, number), calls, on: lane, window: window)
       if beginning == .isUnderWay { beginning = .waits }
+    }
+  }
+
+  private func request(for write: Write) -> NewswireV1.ProduceRequest {
+    switch write {
+    case .request(let request): return request
+    case .batch(let batch):
+      if open[batch.place] === batch { open[batch.place] = nil }
+      return batch.request(in: lane.produceSpares.batchMemory)
     }
   }
 
@@ -105,7 +168,7 @@ final class ProduceStream: StreamHandler {
     if isWaitedFor { beginNext() }
   }
 
-  private var unansweredCount: Int { slots.count + waiting.count + unorderedCount }
+  private var unansweredCount: Int { slots.count + unorderedCount }
 
   private func holdCaller() {
     let isFull = unansweredCount >= Self.requestsMax || bytesUnderWay >= Self.bytesMax || !call.isWritable
@@ -125,11 +188,18 @@ final class ProduceStream: StreamHandler {
 
   /// Takes the response to a request, and sends all responses that are next in order.
   func answer(_ number: Int, _ response: NewswireV1.ProduceResponse) {
-    guard !isOver, case .underWay(let bytes) = slots[number - firstNumber] else { return }
-    bytesUnderWay -= bytes
-    slots[number - firstNumber] = .answered(response)
+    guard !isOver else { return }
+    switch slots[number - firstNumber] {
+    case .underWay(let bytes):
+      bytesUnderWay -= bytes
+      slots[number - firstNumber] = .answered(response)
+    case .sharing(let batch):
+      bytesUnderWay -= batch.bytes
+      batch.answer(response, countingIn: calls.metrics, at: lane.loop.now)
+    case .answered: return
+    }
     var sent = 0
-    while sent < slots.count, case .answered(let response) = slots[sent] {
+    while sent < slots.count, let response = takeResponse(of: slots[sent]) {
       call.send(response)
       sent += 1
     }
@@ -137,6 +207,14 @@ final class ProduceStream: StreamHandler {
     firstNumber += sent
     holdCaller()
     finishIfDone()
+  }
+
+  private func takeResponse(of slot: Slot) -> NewswireV1.ProduceResponse? {
+    switch slot {
+    case .underWay: nil
+    case .answered(let response): response
+    case .sharing(let batch): batch.isAnswered ? batch.nextResponse() : nil
+    }
   }
 
   /// Sends the response to an `unordered` request with this many bytes of records.
@@ -158,8 +236,9 @@ final class ProduceStream: StreamHandler {
 
   private func close() {
     isOver = true
-    waiting = []
-    slots = []
+    // A caller that leaves right after sending is not worse off for having sent little.
+    beginNext()
+    (waiting, open, slots) = ([], [:], [])
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
   }
 }

@@ -1,0 +1,80 @@
+internal import Bytes
+internal import Messages
+internal import Model
+internal import Partition
+internal import RecordBatch
+internal import Runtime
+
+/// A produce request whose records may share a batch with those of others, and where they go.
+///
+/// Many plain clients send one record a request. With a batch each, such a record would bring a header of 61 bytes, and
+/// cost a decision, a disk operation and a checksum on every replica and in every reader.
+///
+/// A request takes part only if nothing speaks against its records, so that it cannot make the others fail. All other
+/// requests are left to `ProduceOperation`, which knows what to tell them.
+struct SmallRequest {
+  private static let bytesMax = 4 << 10
+  /// How far a timestamp may be ahead of the clock, in milliseconds; far less than a partition accepts.
+  private static let timestampAheadMax: Int64 = 60_000
+
+  let topic: CalledTopic
+  let place: TopicPartition
+  let leader: BrokerID
+  let acks: Acks
+  /// An upper bound for the size of the records.
+  let bytes: Int
+  private let turn: KeylessTurns.Turn?
+
+  /// Nil if the request is not fit to share a batch.
+  init?(_ request: NewswireV1.ProduceRequest, on lane: BrokerLane, at now: Timestamp) {
+    guard request.isPlain, !lane.isStopping, let acks = Acks(request.acks),
+      let topic = try? lane.topic(called: request.topic, id: request.topicID), !topic.isInternal,
+      let bytes = Self.size(of: request.records, in: topic, at: now)
+    else { return nil }
+    turn = request.hasKeyless ? lane.keylessTurns.turn(for: bytes, in: topic, at: lane.loop.now) : nil
+    guard let partition = Self.partition(of: request, topic, keyless: turn?.partition),
+      let leader = topic.leader(of: partition)
+    else { return nil }
+    (self.topic, self.leader, self.acks, self.bytes) = (topic, leader, acks, bytes)
+    place = topic.place(partition)
+  }
+
+  /// Call it once the records have joined a batch. If some have no key, they count towards their partition's turn.
+  func takeTurn(on lane: BrokerLane) { if let turn { lane.keylessTurns.take(turn, in: topic) } }
+
+  /// An upper bound for the size of the records; nil if they are too large or might be refused.
+  private static func size(of records: [NewswireV1.Record], in topic: CalledTopic, at now: Timestamp) -> Int? {
+    let bytesMax = min(bytesMax, topic.sharedBytesMax)
+    var bytes = 0
+    for index in records.indices {
+      bytes += records[index].sizeMax
+      guard bytes <= bytesMax, 0...now.rawValue + timestampAheadMax ~= records[index].timestampMs,
+        records[index].key != nil || !topic.configuration.cleanupPolicy.compacts
+      else { return nil }
+    }
+    return bytes
+  }
+
+  /// The partition of all the records; nil if it does not exist, or they go to several.
+  private static func partition(
+    of request: NewswireV1.ProduceRequest, _ topic: CalledTopic, keyless: PartitionIndex?
+  ) -> PartitionIndex? {
+    if let partition = request.partition {
+      return (0..<topic.partitionCount).contains(Int(partition)) ? PartitionIndex(partition) : nil
+    }
+    return topic.partition(ofAll: request.records, keyless: keyless ?? PartitionIndex(0))
+  }
+}
+
+extension NewswireV1.ProduceRequest {
+  /// True if it has plain records, and sets nothing that a batch or its append would have to carry.
+  fileprivate var isPlain: Bool {
+    !records.isEmpty && batches.count == 0 && producer == nil && leaderEpoch == nil && writerEpoch == nil
+      && transactionalID.isEmpty
+  }
+}
+
+extension CalledTopic {
+  /// The maximum size of the records in a shared batch. It is small enough to be kept in memory for readers.
+  var sharedBytesMax: Int { min(16 << 10, configuration.plainBatchBytesMax) - RecordBatchHeader.byteCount }
+}
