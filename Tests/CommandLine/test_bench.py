@@ -122,6 +122,27 @@ def test_what_would_spoil_a_measurement_is_refused_before_it(newswire, tmp_path)
     assert status == 1 and "missing" in complaint
 
 
+@pytest.mark.parametrize("kind", ["produce", "latency", "end-to-end"])
+def test_a_measurement_that_fails_says_why(newswire, cluster, kind):
+    cluster.create_topic(f"compacted-{kind}", **{"cleanup.policy": "compact"})
+    status, _, complaint = newswire("bench", kind, "--topic", f"compacted-{kind}")
+    assert status != 0 and "no key" in complaint, complaint
+
+
+def test_the_largest_records_and_batches_are_measured_as_they_are_reported(newswire, cluster):
+    assert report(newswire, "produce", "-n", 5, "--record-bytes", "1MiB")["results"][0]["records"] == 5
+    words = ("produce", "-n", 9000, "-p", 1, "--warm-up", 0, "--linger", "10s", "--batch-bytes", "3MiB")
+    found = report(newswire, *words)
+    assert found["settings"]["batch_bytes"] == 3 << 20 and found["results"][0]["latency_ms"]["count"] <= 4
+    cluster.create_topic("small-batches", **{"max.message.bytes": "50000"})
+    assert report(newswire, *words, "--topic", "small-batches")["settings"]["batch_bytes"] == 50_000
+
+
+def test_what_is_to_be_read_is_written_to_all_replicas(newswire):
+    status, _, complaint = newswire("bench", "consume", "--acks", 1)
+    assert status == 2 and "--acks" in complaint
+
+
 def test_a_rate_and_waiting_contradict_each_other(newswire):
     status, _, complaint = newswire("bench", "produce", "--rate", 100, "--one-at-a-time")
     assert status == 2 and "cannot keep a rate" in complaint

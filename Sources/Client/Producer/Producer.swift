@@ -158,7 +158,7 @@ public final class Producer: Sendable {
     case .appended: return true
     case .full: return false
     case .unknownTopic:
-      if shared.isClosed { throw NewswireError.closed("the producer") }
+      try shared.checkOpen()
       if try shared.beginLookUp(of: topic) { sender.execute { $0.lookUp(topic) } }
       return false
     case .partitionOutOfRange, .tooLarge: throw refusal(outcome, topic)
@@ -177,7 +177,7 @@ public final class Producer: Sendable {
       fullSince = fullSince ?? now
       try await shared.gate.wait(after: generation)
     case .unknownTopic:
-      if shared.isClosed { throw NewswireError.closed("the producer") }
+      try shared.checkOpen()
       // This caller gets the outcome, so `tryEnqueue` need not report it later.
       defer { shared.endLookUp(of: topic, error: nil) }
       let known = try await cluster.resolve(topic)
@@ -185,7 +185,7 @@ public final class Producer: Sendable {
     case .partitionOutOfRange, .tooLarge: throw refusal(outcome, topic)
     }
     try cluster.checkOpen()
-    if shared.isClosed { throw NewswireError.closed("the producer") }
+    try shared.checkOpen()
   }
 
   private func refusal(_ outcome: RecordAccumulator.Outcome, _ topic: String) -> NewswireError {

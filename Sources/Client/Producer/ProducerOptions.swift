@@ -40,7 +40,8 @@ public struct ProducerOptions: Sendable {
   public enum AfterFailure: Hashable, Sendable {
     /// Keep writing them, in order, after the gap.
     case goOn
-    /// Stop: give up all records that have not been sent, and accept no more.
+    /// Stop: give up all records that have not been sent, and accept no more. Those are refused as `closed`, with a
+    /// message that names the failure.
     case stop
   }
 

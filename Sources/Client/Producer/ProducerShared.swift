@@ -17,7 +17,8 @@ final class ProducerShared: Sendable {
     intake = Mutex(ProducerIntake(accumulator: RecordAccumulator(limits: options.limits, pool: pool)))
   }
 
-  var isClosed: Bool { intake.withLock { $0.isClosed } }
+  /// Throws if no more records are accepted.
+  func checkOpen() throws(NewswireError) { if let refusal = intake.withLock({ $0.refusal }) { throw refusal } }
 
   /// Adds a record. If it `isAwaited` and has been added, also returns the answer that its acknowledgement will complete.
   func append(
@@ -61,8 +62,9 @@ final class ProducerShared: Sendable {
     intake.withLock { $0.lookUps[topic] = error.map { .failed($0) } }
   }
 
-  func close() {
-    intake.withLock { $0.close() }
+  /// Refuses all further records. If that is done more than once, the first `refusal` counts.
+  func close(with refusal: NewswireError = .closed("the producer")) {
+    intake.withLock { $0.close(with: refusal) }
     gate.close()
   }
 

@@ -130,6 +130,16 @@ struct ProducerFailureTests {
     (options.afterFailure, options.batchBytes, options.requestBytes) = (.stop, 1024, 1024)
   }
 
+  @Test("a producer that has stopped tells further records why")
+  func saysWhyItStopped() async throws {
+    try await withProducer(with: Self.stopping) { cluster, producer, _ in
+      cluster.state.withLock { $0.faults = [.refuse(.permissionDenied)] }
+      let failure = try #require(await #expect(throws: NewswireError.self) { try await producer.send(record("one")) })
+      let refusal = await #expect(throws: NewswireError.self) { try await producer.send(record("two")) }
+      #expect(refusal?.reason == .closed && refusal?.message.hasSuffix(failure.message) == true)
+    }
+  }
+
   @Test("a producer that is to stop does not close the gap when it gives earlier records new numbers")
   func stopsWhileRenumbering() async throws {
     try await withProducer(with: Self.stopping) { cluster, producer, _ in

@@ -34,7 +34,8 @@ struct ProducerIntake {
   private var answers = Spares<PendingAnswer<RecordMetadata>>(countMax: 256)
   /// The first failure of a record that no task waited for. Reported by the next flush.
   private var failure: NewswireError?
-  private(set) var isClosed = false
+  /// What further records are refused with; nil while they are accepted.
+  private(set) var refusal: NewswireError?
   private(set) var flushes = FlushTracker()
   private var flushers: [FlushTracker.Ticket: Flusher] = [:]
   /// For each partition, the number after its last settled record.
@@ -103,5 +104,7 @@ struct ProducerIntake {
   }
 
   /// Stops accepting records.
-  mutating func close() { isClosed = true }
+  var isClosed: Bool { refusal != nil }
+
+  mutating func close(with refusal: NewswireError) { if !isClosed { self.refusal = refusal } }
 }

@@ -99,8 +99,8 @@ extension ProduceSender {
   ) {
     // Listeners first, so that they know every outcome by the time a flush returns.
     tell(Acknowledged(run, partition, bytes: bytes, latency: loop.now - run.openedAt, result))
-    shared.settle(run, result)
     if case .failure(let error) = result { stopAfter(error) }
+    shared.settle(run, result)
   }
 
   // MARK: Numbers

@@ -151,7 +151,8 @@ final class ProduceSender {
   func stopAfter(_ error: NewswireError) {
     guard options.afterFailure == .stop, failure == nil else { return }
     failure = error
-    shared.close()
+    shared.close(
+      with: NewswireError(.closed, "the producer has stopped, because records have failed: \(error.message)"))
     loop.schedule(after: .zero) { [weak self] in
       guard let self, !self.isStopped else { return }
       self.failRest(error) { $0 == .due || $0 == .misplaced }

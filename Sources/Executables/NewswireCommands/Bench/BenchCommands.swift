@@ -108,7 +108,7 @@ enum BenchCommands {
     "consume", summary: "measure reading",
     details: "Reads --records records from the beginning of the topic; missing ones are written first, for at most "
       + "--seconds.",
-    options: consumeTable.all, examples: [.init("read many records", "newswire bench consume --records 2000000")],
+    options: consumeTable.ofReading, examples: [.init("read many records", "newswire bench consume --records 2000000")],
     action: action(consumeTable) { client, configuration, options in
       guard options.rate == nil else { throw UsageError("reading is measured at full speed; drop --rate") }
       return try await options.withTopic(client) { topic in

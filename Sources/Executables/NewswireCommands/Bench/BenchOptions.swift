@@ -36,6 +36,10 @@ struct BenchOptions: Sendable {
     "data", short: "d", .path.named("DIR"), environment: "NEWSWIRE_DATA",
     help: "the folder of 'newswire dev', with the servers' process IDs; default: derived from --ca")
 
+  /// More than a batch of one record takes besides the value.
+  private static let framingBytesMax = 256
+  private static let messageBytesKey = "max.message.bytes"
+
   private static let common: [any CommandLineOption] =
     [
       topicOption, partitionsOption, replicationOption, warmUpOption, secondsOption, MemoryWarmer.option, brokerOption,
@@ -63,7 +67,7 @@ struct BenchOptions: Sendable {
   let timeLimit: Duration?
   /// How many bytes of memory to touch before the measurement.
   let warmMemory: Int
-  let producing: ProducerOptions
+  private(set) var producing: ProducerOptions
   let costs: ProcessCosts
 
   /// The options of one measurement, with its own defaults.
@@ -87,6 +91,11 @@ struct BenchOptions: Sendable {
 
     var all: [any CommandLineOption] {
       ofOneProducer + [oneAtATimeFlag, elsewhereFlag, producersOption, clientsOption]
+    }
+
+    /// Leaves out `--acks`, because records can be read only once all replicas have them.
+    var ofReading: [any CommandLineOption] {
+      all.filter { $0.declaration.name != ProducerChoices.acks.declaration.name }
     }
 
     /// Leaves out the options for several producers, and for those that wait.
@@ -120,6 +129,7 @@ struct BenchOptions: Sendable {
     options.linger = arguments.value(table.linger)
     // A measurement with a lost record is worthless, so it ends there.
     options.afterFailure = .stop
+    options.recordBytesMax = max(options.recordBytesMax, recordBytes + Self.framingBytesMax)
     producing = options
     let given = arguments.all(Self.brokerOption)
     if let missing = given.first(where: { ProcessCosts.seconds(of: $0) == nil }) {
@@ -131,10 +141,23 @@ struct BenchOptions: Sendable {
         : given.map { .init(name: "broker \($0)", process: $0, isBroker: true) })
   }
 
-  /// Takes over the numbers of partitions and replicas of a topic that exists already.
+  /// Takes over the numbers of partitions and replicas of a topic that exists already, and its limit for batches.
   mutating func learnTopic(from client: NewswireClient) async {
     guard let topic, let known = try? await client.admin.describeTopics([topic]).first else { return }
     (partitions, replicationFactor) = (Int32(known.partitions.count), known.replicationFactor)
+    // With compression, the limit counts other bytes than the producer.
+    guard producing.compression == .none,
+      let limit = try? await client.admin.describeConfigs(topic: topic, keys: [Self.messageBytesKey]).first
+    else { return }
+    producing.batchBytes = min(producing.batchBytes, Int(limit.value) ?? .max)
+  }
+
+  /// Creates a topic that accepts the measurement's batches.
+  private func createTopic(_ name: String, by client: NewswireClient) async throws {
+    let bytes = max(producing.batchBytes, recordBytes + Self.framingBytesMax)
+    try await client.admin.createTopic(
+      name, partitions: partitions, replicationFactor: replicationFactor,
+      configs: bytes > 1 << 20 ? [Self.messageBytesKey: "\(bytes)"] : [:])
   }
 
   private static func load(_ arguments: Arguments, rate: Int) throws -> LoadKind {
@@ -188,14 +211,14 @@ struct BenchOptions: Sendable {
   ) async throws -> [BenchResult] {
     if let topic {
       do {
-        try await client.admin.createTopic(topic, partitions: partitions, replicationFactor: replicationFactor)
+        try await createTopic(topic, by: client)
       } catch let error as NewswireError where error.reason == .topicAlreadyExists {}
       return try await body(BenchTopic(topic, client))
     }
     let interruption = try Interruption()
     var random = SystemRandom()
     let name = "bench-\(String(random.next(), radix: 36))"
-    try await client.admin.createTopic(name, partitions: partitions, replicationFactor: replicationFactor)
+    try await createTopic(name, by: client)
     @Sendable func leave() async {
       do { try await client.admin.deleteTopic(name) } catch {
         if !interruption.isInterrupted { StandardStreams.warn("the topic \(name) could not be deleted: \(error)") }
