@@ -102,7 +102,7 @@ extension NewswireV1 {
     /// Nil if it is not there.
     public var writerEpoch: Int64? = nil
     /// The records, at most 100,000. Each must fit into the topic's `max.message.bytes` (default 1,048,588, as in Kafka)
-    /// as a batch of its own. Small Produce calls that arrive together may share a batch in the log.
+    /// as a batch of its own. Small requests that arrive together may share a batch in the log.
     public var records: [NewswireV1.Record] = []
     /// In ProduceStream: treat this request like a Produce call of its own. It neither waits for other requests nor holds
     /// them up, and is answered as soon as possible. So many producers can share one call. Records with a
