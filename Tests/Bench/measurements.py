@@ -262,6 +262,9 @@ def acknowledgements(cluster, settings, figures):
     name = "one-record batches over 1,000 partitions, synced"
     figures.add(name, result["records_per_second"], "acks/s", (">=", 20_000))
     figures.add(f"{name}: broker CPU", result["broker_cpu_microseconds_per_record"], "us/ack")
+    for count in 100, 1000:
+        result = cluster.bench("latency", "--keyed", "--rate", 10_000, "--records", 100_000, "--partitions", count)
+        figures.add(f"1,000 B with keys at 10,000/s over {count:,} partitions: p99", result["latency_ms"]["p99"], "ms")
 
 
 # ---- cold reads

@@ -68,7 +68,7 @@ def test_the_check_notices_when_a_sync_does_nothing(scratch, seed, service, sync
         print(noticed.value)
 
 
-def lose_power_while_writing(cluster, seed, value_bytes, rounds):
+def lose_power_while_writing(cluster, seed, value_bytes, rounds, requests=3, pause=0):
     """Sends requests of 200 records with keys to the topic `wide`, and checks after each power failure."""
     chance = random.Random(seed)
     acknowledged = set()
@@ -84,6 +84,7 @@ def lose_power_while_writing(cluster, seed, value_bytes, rounds):
                 return
             if not any(place.HasField("error") for place in places):
                 acknowledged.update(keys)
+            time.sleep(pause)
 
     def stored():
         whole = broker.ConsumePartition(topic="wide", beginning=True)
@@ -94,9 +95,9 @@ def lose_power_while_writing(cluster, seed, value_bytes, rounds):
 
     with ThreadPoolExecutor() as pool:
         for _ in range(rounds):
-            wanted = len(acknowledged) + 600
+            wanted = len(acknowledged) + 200 * requests
             writer = pool.submit(write_until_killed)
-            until("three requests", lambda: len(acknowledged) >= wanted)
+            until("the requests", lambda: len(acknowledged) >= wanted)
             time.sleep(chance.uniform(0, 0.05))
             cluster.kill("broker")
             writer.result()
@@ -112,6 +113,13 @@ def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratc
         cluster.create_topic("wide", partitions=24, **{"segment.bytes": "4096"})
         lose_power_while_writing(cluster, seed, value_bytes=400, rounds=8)
         assert any(path.stat().st_size for path in cluster.folder("broker").rglob("manifest.new"))
+
+
+def test_logs_that_are_synced_one_by_one_after_a_turn_of_the_journal_survive_power_failures(scratch, seed):
+    """The first turn is short, and the writer leaves the time for that."""
+    with Nodes(scratch, fragile=True) as cluster:
+        cluster.create_topic("wide", partitions=24)
+        lose_power_while_writing(cluster, seed, value_bytes=300, rounds=3, requests=40, pause=0.03)
 
 
 def test_writes_that_another_thread_syncs_survive_power_failures(scratch, seed):

@@ -346,20 +346,26 @@ struct JournalTests {
     try await write(untilBothHave: 9 << 20)
   }
 
-  @Test("writes back the logs of a long turn in slices")
+  @Test("writes back the logs of a long turn in slices, and syncs the whole disk, if a file has been closed")
   func slices() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
     var logs: [TestLog] = []
-    for index: Int32 in 0..<400 { logs.append(try await bench.open(folder, index)) }
+    for index: Int32 in 0..<200 { logs.append(try await bench.open(folder, index)) }
     let content = try batch(1, bytes: 4000)
-    try await append(content, toEach: logs)
+    // A turn has 12.5 MiB, which is less than a log takes to be written back by itself.
+    for _ in 0..<30 where try journals(of: bench).allSatisfy({ $0.size < 11 << 20 }) {
+      try await logs[0].get { $0.rest() }
+      try await append(content, toEach: logs)
+    }
     let syncs = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)
     defer { syncs.end() }
-    // More than a turn, and less than a log takes to be written back by itself.
-    for _ in 0..<14 { try await append(content, toEach: logs) }
-    try await until("a start for each log, and a wait for each MiB") { syncs.seenCount >= logs.count + 12 }
+    let whole = Fault(.none, bench.path, calls: faulty_sync)
+    defer { whole.end() }
+    for _ in 0..<3 { try await append(content, toEach: logs) }
+    try await until("a start for each log, and a wait for each MiB") { syncs.seenCount >= logs.count + 11 }
+    try await until("the sync of the whole disk") { whole.seenCount > 0 }
   }
 
   @Test("has files of their whole length where much is written, and loses nothing on the way there")

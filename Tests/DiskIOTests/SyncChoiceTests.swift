@@ -11,6 +11,13 @@ struct SyncChoiceTests {
     #expect(choice.isTogether(1000))
   }
 
+  @Test("a few files do not have many others written back for their sake, but many do")
+  func others() {
+    let choice = SyncChoice()
+    #expect(choice.isTogether(15, besides: 10) && !choice.isTogether(15, besides: 1000))
+    #expect(choice.isTogether(50, besides: 10_000))
+  }
+
   @Test("where a sync of everything takes long, files are synced one by one, and it is tried again later")
   func busyDisk() {
     var choice = SyncChoice()

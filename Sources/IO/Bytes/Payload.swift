@@ -1,7 +1,11 @@
+internal import Synchronization
+
 /// An open file that is closed when the last reference to it is released.
 public final class FileReference: Sendable {
   private let descriptor: Int32
   private let onRelease: @Sendable (Int32) -> Void
+  /// The error number of the first sync that has failed; 0 if none has.
+  private let syncError = Mutex<Int32>(0)
 
   /// Takes ownership of `descriptor`. `onRelease` must close it.
   public init(descriptor: Int32, onRelease: @escaping @Sendable (Int32) -> Void) {
@@ -18,6 +22,16 @@ public final class FileReference: Sendable {
   public func withDescriptor<R, E: Error>(_ body: (Int32) throws(E) -> R) throws(E) -> R {
     defer { withExtendedLifetime(self) {} }
     return try body(descriptor)
+  }
+
+  /// Lets `body` sync the descriptor, and returns its error number, or that of an earlier sync; 0 if there is none.
+  ///
+  /// The kernel reports a failed write-back to only one sync, so that another thread's would seem to have succeeded.
+  public func sync(_ body: (Int32) -> Int32) -> Int32 {
+    syncError.withLock { error in
+      if error == 0 { error = withDescriptor(body) }
+      return error
+    }
   }
 }
 

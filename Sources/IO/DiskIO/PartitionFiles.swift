@@ -241,9 +241,7 @@ struct PartitionFiles: LogStorage, Sendable {
   }
 
   func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) {
-    try open(file).withDescriptor { (descriptor) throws(LogFailure) in
-      try SystemCalls.syncData(descriptor, file: path(file))
-    }
+    try SystemCalls.syncData(try open(file), name: path(file))
     try forgetCached(file, from: position)
   }
 

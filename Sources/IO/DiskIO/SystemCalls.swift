@@ -114,8 +114,10 @@ enum SystemCalls {
     guard ftruncate(descriptor, off_t(size)) == 0 else { throw failure("truncating", file) }
   }
 
+  /// Makes the file's data durable. A failure is final, also for other threads that use the file.
   static func syncData(_ file: FileReference, name: @autoclosure () -> String) throws(LogFailure) {
-    try file.withDescriptor { (descriptor) throws(LogFailure) in try syncData(descriptor, file: name()) }
+    let code = file.sync { fdatasync($0) == 0 ? 0 : errno }
+    guard code == 0 else { throw failedSync(name(), code: code) }
   }
 
   /// A failed sync is never temporary, not even for lack of space, because the state of the disk is unknown afterwards.

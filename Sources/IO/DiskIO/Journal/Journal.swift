@@ -38,14 +38,16 @@ final class Journal: Sendable {
     var isSettled = true
     /// True while it is being cleared without the lock. It must not be written to then.
     var isBeingCleared = false
-    /// The files that a replay would write to.
-    var places: Set<JournalPlace> = []
+    var covered = CoveredFiles()
     var link = LinkWatch()
 
-    /// True if the other file should take over before `size` more bytes are written.
-    func isFull(before size: Int) -> Bool {
-      end + size > min(max(places.count * Journal.turnBytesPerLog, Journal.turnBytes.lowerBound), bytesMax)
+    /// The size at which the other file should take over, if it covers so many logs.
+    func turnBytes(for logs: Int) -> Int {
+      min(max(logs * Journal.turnBytesPerLog, Journal.turnBytes.lowerBound), bytesMax)
     }
+
+    /// True if the other file should take over before `size` more bytes are written.
+    func isFull(before size: Int) -> Bool { end + size > turnBytes(for: covered.places.count) }
   }
 
   private struct State {
@@ -76,12 +78,7 @@ final class Journal: Sendable {
   /// The size at which the other file takes over. The least is allocated ahead.
   private static let turnBytes = (8 << 20)...(64 << 20)
   /// Each turn costs a write to every log that it covers, however little that has got. So turns last longer with more logs.
-  /// With much more for each, the first sync of a checkpoint would hold up the writes for long.
-  private static let turnBytesPerLog = 32 << 10
-  /// How much of a long turn the disk is given at a time, when the logs' own files are written back.
-  private static let sliceBytes = 1 << 20
-  /// With less for each log, slices would double the disk's requests, and the last sync would take nearly as long.
-  private static let slicedBytesPerLogMin = 16 << 10
+  private static let turnBytesPerLog = 64 << 10
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
   private static let growingBytes = 256 << 10
   /// Groups up to this size always go to the journal.
@@ -165,7 +162,7 @@ final class Journal: Sendable {
   ) throws(LogFailure) {
     let file = if let open = half.file { open } else { try open(half.path) }
     half.file = file
-    for index in pieces.indices { half.places.insert(pieces[index].place) }
+    half.covered.add(pieces)
     half.isSettled = false
     let bytes = memory.room(size)
     JournalGroup.lay(pieces, epoch: half.epoch, in: bytes)
@@ -176,7 +173,7 @@ final class Journal: Sendable {
       try SystemCalls.syncData(descriptor, file: path)
     }
     // The first group invalidates the file's previous contents.
-    if half.end == 0 { half.places = Set(pieces.lazy.map(\.place)) }
+    if half.end == 0 { half.covered = CoveredFiles(pieces) }
     half.end += size
   }
 
@@ -228,6 +225,9 @@ final class Journal: Sendable {
     half.end = 0
   }
 
+  /// The number of log files that the current file covers.
+  var coveredCount: Int { state.withLock { $0.halves[$0.current].covered.places.count } }
+
   /// Starts writing back a log's own file. If all were left to the sync in `settle`, that would keep the disk busy for
   /// so long that every other sync had to wait.
   func writeBack(_ file: FileReference, of log: PartitionFiles) {
@@ -236,16 +236,13 @@ final class Journal: Sendable {
 
   /// Syncs the logs' own files, so that this file is no longer needed, and clears it.
   private func settle(_ half: Int, _ epoch: UInt64) {
-    do throws(LogFailure) {
-      try writeBackInSlices(half)
-      try SystemCalls.syncDisk(descriptors.settling, folder: folder)
-    } catch { return fail(error) }
+    do throws(LogFailure) { try syncLogs(of: half) } catch { return fail(error) }
     let bytesMax = max((try? room()) ?? 0, Self.turnBytes.lowerBound)
     let path = state.withLock { state -> String? in
       guard state.failure == nil, state.halves[half].epoch == epoch else { return nil }
       if state.halves[half].length == .whole { state.halves[half].bytesMax = bytesMax }
       state.halves[half].isSettled = true
-      state.halves[half].isBeingCleared = !state.halves[half].places.isEmpty
+      state.halves[half].isBeingCleared = !state.halves[half].covered.places.isEmpty
       return state.halves[half].isBeingCleared ? state.halves[half].path : nil
     }
     guard let path else { return }
@@ -255,25 +252,22 @@ final class Journal: Sendable {
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
       try Self.clear(descriptor, path)
-      state.withLock { $0.halves[half].places = [] }
+      state.withLock { $0.halves[half].covered = CoveredFiles() }
     } catch {
       if !error.isPassing { fail(error) }
     }
   }
 
-  /// Writes back the logs of a long turn a few at a time. All at once, they would hold up the journal's own syncs.
-  private func writeBackInSlices(_ half: Int) throws(LogFailure) {
-    let (places, bytes) = state.withLock { ($0.halves[half].places, $0.halves[half].end) }
-    guard bytes > Self.turnBytes.lowerBound, bytes >= places.count * Self.slicedBytesPerLogMin else { return }
-    let sliceCount = max(1, places.count * Self.sliceBytes / bytes)
-    for (index, place) in places.enumerated() where !state.withLock({ $0.isOver }) {
-      let path = place.path(in: folder)
-      // The sync of the whole disk covers whatever is left out here.
-      guard let descriptor = try? SystemCalls.open(path, flags: 0) else { continue }
-      let file = FileReference(descriptor: descriptor) { close($0) }
-      try SystemCalls.beginSync(file, name: path)
-      if (index + 1).isMultiple(of: sliceCount) { try SystemCalls.syncData(file, name: path) }
+  /// Makes the logs' own files durable: a few at a time, as long as that will end well before the other file is full.
+  private func syncLogs(of half: Int) throws(LogFailure) {
+    let (covered, bytes) = state.withLock { ($0.halves[half].covered, $0.halves[half].end) }
+    let nextBytes = state.withLock { $0.halves[1 - half].turnBytes(for: covered.places.count) }
+    func isNextFilled(below fraction: Double) -> Bool {
+      state.withLock { !$0.isOver && Double($0.halves[1 - half].end) < fraction * Double(nextBytes) }
     }
+    guard try !covered.syncEach(in: folder, while: { done in isNextFilled(below: 0.1 + 0.7 * done) }) else { return }
+    if bytes > Self.turnBytes.lowerBound { try covered.writeBack(bytes, in: folder) { isNextFilled(below: 0.8) } }
+    try SystemCalls.syncDisk(descriptors.settling, folder: folder)
   }
 
   /// Starts allocating the next file in full, unless that has been done.
@@ -322,7 +316,7 @@ final class Journal: Sendable {
   /// it before such a file gets different bytes or its name is reused.
   func forget(if isConcerned: (Set<JournalPlace>) -> Bool) throws(LogFailure) {
     try state.withLock { (state) throws(LogFailure) in
-      guard state.halves.contains(where: { isConcerned($0.places) }) else { return }
+      guard state.halves.contains(where: { isConcerned($0.covered.places) }) else { return }
       try forgetAll(&state)
     }
   }
@@ -331,7 +325,7 @@ final class Journal: Sendable {
     do throws(LogFailure) {
       if let failure = state.failure { throw failure }
       try SystemCalls.syncDisk(descriptors.forgetting, folder: folder)
-      for index in state.halves.indices where !state.halves[index].places.isEmpty {
+      for index in state.halves.indices where !state.halves[index].covered.places.isEmpty {
         try clear(&state.halves[index])
         begin(&state.halves[index])
       }
@@ -344,7 +338,7 @@ final class Journal: Sendable {
   private func clear(_ half: inout Half) throws(LogFailure) {
     guard let file = half.file else { return }
     try file.withDescriptor { [path = half.path] (descriptor) throws(LogFailure) in try Self.clear(descriptor, path) }
-    half.places = []
+    half.covered = CoveredFiles()
     half.isSettled = true
   }
 

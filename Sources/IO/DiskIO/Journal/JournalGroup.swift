@@ -1,3 +1,4 @@
+internal import Bytes
 internal import Model
 internal import RecordBatch
 internal import SegmentedLog
@@ -17,6 +18,8 @@ struct JournalPiece {
   /// The position in the segment's file.
   let position: Int
   let bytes: WriteParts
+  /// The file as it is open for that write.
+  var file: FileReference?
 }
 
 /// The pieces that a journal makes durable with one sync.

@@ -17,6 +17,8 @@ final class GroupSync {
   private var journal: Journal?
   /// Empty between groups.
   private var pieces: [JournalPiece] = []
+  /// The number of pieces that the journal has taken since the last sync of the whole disk.
+  private var journaledCount = 0
   /// Set once a sync of the whole disk has failed. The next one would succeed, without what other logs have lost.
   private var failure: LogFailure?
 
@@ -54,7 +56,9 @@ final class GroupSync {
       guard let recent = writer.recent else { return nil }
       for piece in recent { pieces.append(piece) }
     }
-    return pieces.isEmpty ? nil : journal.append(pieces, by: memory)
+    guard !pieces.isEmpty, let outcome = journal.append(pieces, by: memory) else { return nil }
+    journaledCount += pieces.count
+    return outcome
   }
 
   /// Performs the writers' pending syncs in the logs' own files. Returns how long that has taken, if there were any.
@@ -79,7 +83,8 @@ final class GroupSync {
   /// Takes the writers past their current stops.
   private func passStops(_ writers: [LogWriter]) {
     let syncsCount = writers.reduce(0) { $0 + ($1.stop?.syncsCount ?? 0) }
-    if writers.count > 1, folder != nil, choice.isTogether(syncsCount) {
+    let othersCount = min(journaledCount, journal?.coveredCount ?? 0)
+    if writers.count > 1, folder != nil, choice.isTogether(syncsCount, besides: othersCount) {
       passTogether(writers)
     } else {
       for writer in writers { writer.passStop() }
@@ -102,6 +107,7 @@ final class GroupSync {
 
   private func syncWhole() -> Result<Void, LogFailure> {
     guard let folder else { return .failure(.closed) }
+    journaledCount = 0
     if failure == nil {
       do { try SystemCalls.syncDisk(folder.descriptor, folder: folder.path) } catch { failure = error }
     }

@@ -290,7 +290,7 @@ final class LogWriter: @unchecked Sendable {
           file: LogFile.records(run.start.segment).name, position: 0, finding: "it has been removed or replaced")
       }
       unsynced = (run.start.segment, file)
-      recent?.append(run.piece(of: files.partition))
+      recent?.append(run.piece(of: files.partition, in: file))
       try run.write(to: file, past: passing, of: files) { written += $0 }
     } catch {
       if let end = run.end(within: written) { outcomes.append(.init(event: .written(end), generation: run.generation)) }

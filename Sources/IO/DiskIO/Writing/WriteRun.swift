@@ -39,9 +39,10 @@ final class WriteRun {
   }
 
   /// The data about to be written, for a journal.
-  func piece(of partition: TopicPartition) -> JournalPiece {
+  func piece(of partition: TopicPartition, in file: FileReference) -> JournalPiece {
     JournalPiece(
-      place: JournalPlace(partition: partition, segment: start.segment), position: start.position, bytes: parts)
+      place: JournalPlace(partition: partition, segment: start.segment), position: start.position, bytes: parts,
+      file: file)
   }
 
   /// The end of the last batch that is completely within the first `count` bytes.

@@ -87,7 +87,7 @@ final class BrokerLane {
   private static let checkpointPause = Duration.milliseconds(25)
   /// From how many replicas on idle logs shed memory, and how many write their index entries in one turn of visits.
   private static let shedding = (replicasMin: 64, logsPerTurn: 256)
-  private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, countMax: 512)
+  private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, counts: 20...512)
   /// The state of the disks.
   let health: DiskHealth
   /// How long this broker may consider itself the leader of its partitions.
@@ -172,21 +172,14 @@ final class BrokerLane {
     checkpointPace.note(place, bytes, before: before)
   }
 
-  /// Takes the checkpoints that are due in small groups, each made durable together, so that writes in between do not
-  /// wait for all of them.
+  /// Takes the checkpoints that are due in groups, so that writes in between do not wait for all of them.
   private func takeCheckpoints() {
-    var left = checkpointPace.chosen()[...]
-    guard !left.isEmpty else { return }
-    let groupsMax = Int(Self.visitInterval / Self.checkpointPause)
-    let count = (left.count + groupsMax - 1) / groupsMax
-    var pause = Duration.zero
-    while !left.isEmpty {
-      let group = left.prefix(count)
-      left = left.dropFirst(count)
-      _ = loop.schedule(after: pause) { [self] in
+    let groups = CheckpointPace.groups(
+      of: checkpointPace.choose(), countMax: Int(Self.visitInterval / Self.checkpointPause))
+    for (index, group) in groups.enumerated() {
+      _ = loop.schedule(after: Self.checkpointPause * index) { [self] in
         for place in group { partitions[place]?.takeCheckpoint() }
       }
-      pause += Self.checkpointPause
     }
   }
 
