@@ -346,6 +346,32 @@ struct JournalTests {
     try await write(untilBothHave: 9 << 20)
   }
 
+  @Test("syncs each log of a turn, and not the whole disk, while their files stay open")
+  func oneByOne() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    var logs: [TestLog] = []
+    for index: Int32 in 0..<40 { logs.append(try await bench.open(folder, index)) }
+    let content = try batch(1, bytes: 1000)
+    func hasPieces(_ half: Int) throws -> Bool {
+      let head = try FileHandle(forReadingAtPath: "\(bench.path)/journal-0-\(half)")?.read(upToCount: 28)
+      return head?.count == 28 && head?.suffix(4) != Data(count: 4)
+    }
+    try await append(content, toEach: logs)
+    let syncs = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)
+    defer { syncs.end() }
+    let ofFolder = Fault(.none, bench.path, calls: faulty_sync)
+    defer { ofFolder.end() }
+    try await until("the second turn", seconds: 60) {
+      try await append(content, toEach: logs)
+      return try hasPieces(1)
+    }
+    try await until("the end of the first") { try !hasPieces(0) }
+    // The folder is synced for the second file's name.
+    #expect(syncs.seenCount >= 2 * logs.count && ofFolder.seenCount == 1)
+  }
+
   @Test("writes back the logs of a long turn in slices, and syncs the whole disk, if a file has been closed")
   func slices() async throws {
     let bench = try Workbench()

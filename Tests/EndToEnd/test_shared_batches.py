@@ -190,7 +190,7 @@ def test_each_request_of_a_stream_is_answered_and_counted_if_its_batch_is_refuse
     names = [f"newswire_broker_produce_{what}" for what in ("requests_total", "refusals_total", "seconds_count")]
     before = [cluster.metric(each) for each in names]
     requests = [
-        broker.ProduceRequest(topic=name, records=[record(b"")], correlation_id=n, timeout={"seconds": 1 - n // 150 * 2})
+        broker.ProduceRequest(topic=name, records=[record(b"")], correlation_id=n, timeout={"seconds": 20 if n < 150 else -1})
         for n in range(200)
     ]
     answers = [(answer.correlation_id, reason(answer)) for answer in streamed(cluster, requests)]

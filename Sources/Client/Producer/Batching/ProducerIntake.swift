@@ -36,6 +36,7 @@ struct ProducerIntake {
   private var failure: NewswireError?
   /// What further records are refused with; nil while they are accepted.
   private(set) var refusal: NewswireError?
+  var isClosed: Bool { refusal != nil }
   private(set) var flushes = FlushTracker()
   private var flushers: [FlushTracker.Ticket: Flusher] = [:]
   /// For each partition, the number after its last settled record.
@@ -104,7 +105,5 @@ struct ProducerIntake {
   }
 
   /// Stops accepting records.
-  var isClosed: Bool { refusal != nil }
-
   mutating func close(with refusal: NewswireError) { if !isClosed { self.refusal = refusal } }
 }

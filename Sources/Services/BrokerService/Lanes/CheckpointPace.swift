@@ -55,7 +55,8 @@ struct CheckpointPace {
 
   /// Divides logs into at most `countMax` groups, between which writes get their turn.
   ///
-  /// Small groups are synced file by file. Any other takes two syncs of the whole disk, so it might as well be large.
+  /// Where a journal covers many logs, `SyncChoice` has a small group synced file by file. Any other takes two syncs of the
+  /// whole disk, so it might as well be large.
   static func groups(of logs: [TopicPartition], countMax: Int) -> [ArraySlice<TopicPartition>] {
     let even = max(1, (logs.count + countMax - 1) / countMax)
     let size = even <= smallGroupMax ? even : max(even, largeGroupMin)

@@ -236,7 +236,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
   private func close() {
     isOver = true
-    // A caller that leaves right after sending is not worse off for having sent little.
+    // Batches for this broker that only wait for the end of the tick are written, as larger requests have been.
     beginNext()
     (waiting, open, slots) = ([], [:], [])
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
