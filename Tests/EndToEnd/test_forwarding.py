@@ -135,8 +135,10 @@ def test_a_read_that_is_under_way_when_its_replica_leaves_is_no_sign_of_loss(clu
         wait_until_settled(cluster, name, [[to]])
 
     cluster.create_topic(name, on=[1])
+    # Unordered requests share no batches.
+    request = broker.ProduceRequest(topic=name, records=[{}], unordered=True)
     for to in (2, 1):
-        list(cluster.broker().ProduceStream(iter([broker.ProduceRequest(topic=name, records=[{}])] * 1000), timeout=60))
+        list(cluster.broker().ProduceStream(iter([request] * 1000), timeout=60))
         move(to)
     done = threading.Event()
     with futures.ThreadPoolExecutor() as pool:

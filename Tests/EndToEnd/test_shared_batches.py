@@ -14,7 +14,7 @@ import pytest
 from Harness import stubs
 from Harness.admin import active, partition
 from Harness.cluster import Cluster, suspend, until
-from Harness.http2 import PREFACE, Peer, frame, headers_of
+from Harness.http2 import HEADERS_OF_STREAM, PREFACE, Peer, frame
 from Harness.records import read_answers, record
 from Harness.stubs import broker, types
 
@@ -201,7 +201,7 @@ def test_each_request_of_a_stream_is_answered_and_counted_if_its_batch_is_refuse
 def test_what_a_stream_has_sent_is_written_although_it_is_cancelled_at_once(cluster, name):
     cluster.create_topic(name, on=[1])
     message = broker.ProduceRequest(topic=name, records=[record(b"last words")], acks=broker.ACKS_NONE).SerializeToString()
-    begin = PREFACE + frame(4) + frame(1, 4, 1, headers_of(b"/newswire.v1.Broker/ProduceStream"))
+    begin = PREFACE + frame(4) + frame(1, 4, 1, HEADERS_OF_STREAM)
     cancel = frame(3, 0, 1, (8).to_bytes(4, "big"))
     with Peer(cluster) as peer:
         assert peer.send(begin + frame(0, 0, 1, 3 * (len(message).to_bytes(5, "big") + message)) + cancel)
