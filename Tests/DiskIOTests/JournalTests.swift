@@ -41,6 +41,12 @@ struct JournalTests {
     }
   }
 
+  private func open(_ count: Int32, in folder: LogFolder, on bench: Workbench) async throws -> [TestLog] {
+    var logs: [TestLog] = []
+    for index in 0..<count { logs.append(try await bench.open(folder, index)) }
+    return logs
+  }
+
   /// Appends to a hundred logs at a time, which fits into a group of the journal.
   private func append(_ content: [UInt8], toEach logs: [TestLog]) async throws {
     for first in stride(from: 0, to: logs.count, by: 100) {
@@ -56,8 +62,7 @@ struct JournalTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    var logs: [TestLog] = []
-    for index in 0..<Self.logsCount { logs.append(try await bench.open(folder, index)) }
+    let logs = try await open(Self.logsCount, in: folder, on: bench)
     _ = try await logs[0].append([batch()])
     let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
     try await append(batch(2), toEach: logs)
@@ -303,8 +308,7 @@ struct JournalTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    var logs: [TestLog] = []
-    for index: Int32 in 0..<500 { logs.append(try await bench.open(folder, index)) }
+    let logs = try await open(500, in: folder, on: bench)
     let content = try batch(1, bytes: 3000)
     var rounds = 0
     while try journals(of: bench).allSatisfy({ $0.size <= 8 << 20 }) {
@@ -329,8 +333,7 @@ struct JournalTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    var logs: [TestLog] = []
-    for index: Int32 in 0..<400 { logs.append(try await bench.open(folder, index)) }
+    let logs = try await open(400, in: folder, on: bench)
     let content = try batch(1, bytes: 3000)
     func write(untilBothHave bytes: Int) async throws {
       for _ in 0..<100 where try journals(of: bench).count(where: { $0.size >= bytes }) < 2 {
@@ -351,8 +354,7 @@ struct JournalTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    var logs: [TestLog] = []
-    for index: Int32 in 0..<40 { logs.append(try await bench.open(folder, index)) }
+    let logs = try await open(40, in: folder, on: bench)
     let content = try batch(1, bytes: 1000)
     func hasPieces(_ half: Int) throws -> Bool {
       let head = try FileHandle(forReadingAtPath: "\(bench.path)/journal-0-\(half)")?.read(upToCount: 28)
@@ -377,8 +379,7 @@ struct JournalTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    var logs: [TestLog] = []
-    for index: Int32 in 0..<200 { logs.append(try await bench.open(folder, index)) }
+    let logs = try await open(200, in: folder, on: bench)
     let content = try batch(1, bytes: 4000)
     // A turn has 12.5 MiB, which is less than a log takes to be written back by itself.
     for _ in 0..<30 where try journals(of: bench).allSatisfy({ $0.size < 11 << 20 }) {
@@ -390,7 +391,7 @@ struct JournalTests {
     let whole = Fault(.none, bench.path, calls: faulty_sync)
     defer { whole.end() }
     for _ in 0..<3 { try await append(content, toEach: logs) }
-    try await until("a start for each log, and a wait for each MiB") { syncs.seenCount >= logs.count + 11 }
+    try await until("a start for each log, and a wait for each MiB") { syncs.seenCount >= logs.count + 12 }
     try await until("the sync of the whole disk") { whole.seenCount > 0 }
   }
 
