@@ -287,6 +287,28 @@ struct SegmentedLogTests {
     #expect(try host.read(from: host.log.logStartOffset) != nil)
   }
 
+  @Test("a removal that a full disk has put off spares a new segment of the same name")
+  func removalPutOffBeforeRestart() throws {
+    let size = batch().count
+    var configuration = LogConfiguration(segmentBytesMax: 2 * size, checkpointBytes: 256, retentionAge: nil)
+    configuration.retentionBytes = 3 * size
+    let host = try SimulatedHost(configuration)
+    for _ in 0..<8 { try host.append(batch()) }
+    try host.perform()
+    host.disk.bytesMax = 0
+    host.ask { log, effects in log.applyRetention(now: Timestamp(0), highWatermark: Offset(8), into: &effects) }
+    try host.perform()
+    host.disk.bytesMax = .max
+    host.ask { log, effects in
+      log.mend(into: &effects)
+      log.restart(at: .zero, now: host.now, into: &effects)
+    }
+    let last = try (0..<3).map { _ in try host.append(batch()) }[2]
+    try host.perform()
+    try host.reopen()
+    #expect(try host.read(from: Offset(2))?.bytes == last.bytes)
+  }
+
   @Test("leader epochs tell where each ended", arguments: [false, true])
   func leaderEpochs(afterRestart: Bool) throws {
     let host = try SimulatedHost(LogConfiguration(segmentBytesMax: 200))

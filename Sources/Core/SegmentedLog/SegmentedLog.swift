@@ -147,19 +147,17 @@ public struct SegmentedLog: Sendable {
       timeBytes: active.timeIndexBytes, newest: active.newest)
   }
 
-  /// Creates an empty log that starts at `logStartOffset`, and appends the effects that create its files.
+  /// Creates an empty log, and appends the effects that create its files.
   public static func create(
-    _ partition: TopicPartition, configuration: LogConfiguration, logStartOffset: Offset = .zero, now: Timestamp,
-    into effects: inout [LogEffect]
+    _ partition: TopicPartition, configuration: LogConfiguration, now: Timestamp, into effects: inout [LogEffect]
   ) -> SegmentedLog {
     let segment = Manifest.Segment(
-      id: SegmentID(logStartOffset), sizeInBytes: 0, offsetIndexBytes: 0, timeIndexBytes: 0, createdAt: now,
-      newest: nil,
+      id: SegmentID(.zero), sizeInBytes: 0, offsetIndexBytes: 0, timeIndexBytes: 0, createdAt: now, newest: nil,
       checksums: SegmentChecksums())
     let manifest = Manifest(
-      partition: partition, logStartOffset: logStartOffset, checkpointOffset: logStartOffset, isClean: true,
+      partition: partition, logStartOffset: .zero, checkpointOffset: .zero, isClean: true,
       segments: [segment], epochs: LeaderEpochHistory(), producers: ProducerStates(),
-      cleaned: CleanedState(start: logStartOffset), keepsEpochFile: true, highWatermark: logStartOffset)
+      cleaned: CleanedState(start: .zero), keepsEpochFile: true, highWatermark: .zero)
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     effects.append(.createSegment(segment.id))
     effects.append(log.manifestEffect(isClean: true))
@@ -299,6 +297,8 @@ public struct SegmentedLog: Sendable {
         checksums: SegmentChecksums()))
     end = LogPosition(offset: end.offset, segment: SegmentID(end.offset), position: 0)
     index = IndexBuilder(base: end.offset, intervalBytes: configuration.indexIntervalBytes)
+    // A log that has restarted further back comes to names that it has had before.
+    unremoved.removeAll { [end] in $0 == end.segment }
     effects.append(.createSegment(end.segment))
     replaceManifest(isClean: false, into: &effects)
   }
