@@ -73,6 +73,17 @@ struct CoordinatorCallTests {
     }
   }
 
+  @Test("a group coordinator of another cluster is not registered")
+  func foreignGroupCoordinator() async throws {
+    try await LocalCluster.with { cluster in
+      let request = Wire.RegisterGroupCoordinatorRequest(
+        nodeID: 1, incarnation: Array(repeating: 3, count: 16), clusterID: Array(repeating: 8, count: 16))
+      let method = Wire.GroupLifecycle.registerGroupCoordinator
+      let reason = try await refusal(cluster, as: "group-coordinator-1", method, request)
+      #expect(reason == .clusterMismatch)
+    }
+  }
+
   @Test("who a process is, a coordinator alone may ask")
   func identity() async throws {
     try await LocalCluster.with { cluster in

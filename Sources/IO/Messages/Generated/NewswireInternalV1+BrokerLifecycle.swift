@@ -490,8 +490,8 @@ extension NewswireInternalV1 {
     public static let serviceName = "newswire.internal.v1.BrokerLifecycle"
     /// Registers a process as a broker. Its new epoch fences all earlier processes with the same id.
     ///
-    /// Errors: CLUSTER_MISMATCH, COORDINATOR_NOT_AVAILABLE, UNSUPPORTED_VERSION, INVALID_REQUEST (another process with
-    /// this id is alive).
+    /// Errors: CLUSTER_MISMATCH, COORDINATOR_NOT_AVAILABLE, UNSUPPORTED_VERSION, ID_IN_USE (another process with this id
+    /// is alive).
     public static let registerBroker = Method<NewswireInternalV1.RegisterBrokerRequest, NewswireInternalV1.RegisterBrokerResponse>(
       path: "/newswire.internal.v1.BrokerLifecycle/RegisterBroker", kind: .unary)
     /// Renews the broker's lease, from when the request was sent.

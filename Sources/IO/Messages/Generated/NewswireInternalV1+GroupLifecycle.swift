@@ -123,7 +123,7 @@ extension NewswireInternalV1 {
     public static let serviceName = "newswire.internal.v1.GroupLifecycle"
     /// Registers a process as a group coordinator. Its new epoch fences all earlier processes with the same id.
     ///
-    /// Errors: CLUSTER_MISMATCH, COORDINATOR_NOT_AVAILABLE, INVALID_REQUEST (another process with this id is alive).
+    /// Errors: CLUSTER_MISMATCH, COORDINATOR_NOT_AVAILABLE, ID_IN_USE (another process with this id is alive).
     public static let registerGroupCoordinator = Method<NewswireInternalV1.RegisterGroupCoordinatorRequest, NewswireInternalV1.RegisterGroupCoordinatorResponse>(
       path: "/newswire.internal.v1.GroupLifecycle/RegisterGroupCoordinator", kind: .unary)
     /// Renews the lease, from when the request was sent. The metadata says which shards the group coordinator owns.

@@ -54,7 +54,6 @@ struct LifecycleCalls {
       listeners: try listeners(request.listeners), rack: request.rack.isEmpty ? nil : request.rack,
       folders: try request.folderIDs.map { try id($0, "folder_ids") }, version: request.softwareVersion,
       registeredAt: wallClock())
-    let clusterID = try request.clusterID.isEmpty ? nil : id(request.clusterID, "cluster_id")
     let levelMax = FeatureLevel(Int16(clamping: max(request.featureLevelMax, 1)))
     let uses = try zip(registration.folders, request.folderUses).map { folder, use in
       let processes = try use.incarnations.map { try id($0, "folder_uses.incarnations") }
@@ -62,7 +61,7 @@ struct LifecycleCalls {
     }
     let reply = try await metadata.registerBroker(
       RegisterBroker(
-        registration: registration, clusterID: clusterID, featureLevels: .first...levelMax,
+        registration: registration, clusterID: try clusterID(request.clusterID), featureLevels: .first...levelMax,
         damaged: try damaged(request.damagedLogs).mapValues(\.end),
         unsynced: try damaged(request.unsyncedLogs).mapValues(\.end), folderUses: Dictionary(uses) { $1 }))
     return Wire.RegisterBrokerResponse(
@@ -146,10 +145,15 @@ struct LifecycleCalls {
       rack: request.rack.isEmpty ? nil : request.rack, version: request.softwareVersion,
       registeredAt: wallClock())
     let (epoch, cluster) = try await metadata.registerGroupCoordinator(
-      RegisterGroupCoordinator(registration: registration))
+      RegisterGroupCoordinator(registration: registration, clusterID: try clusterID(request.clusterID)))
     return Wire.RegisterGroupCoordinatorResponse(
       nodeEpoch: epoch.rawValue, clusterID: cluster.id.bytes, leaseMs: Int32(metadata.policy.lease.milliseconds),
       heartbeatIntervalMs: Int32(metadata.policy.heartbeatInterval.milliseconds))
+  }
+
+  /// Nil if the node does not know its cluster yet.
+  private func clusterID(_ bytes: [UInt8]) throws(Refusal) -> UUID128? {
+    bytes.isEmpty ? nil : try id(bytes, "cluster_id")
   }
 
   private func id(_ bytes: [UInt8], _ field: String) throws(Refusal) -> UUID128 {
