@@ -19,13 +19,17 @@ struct BrokerReplicationTests {
   func produce(
     _ cluster: LocalCluster, _ partition: Int32, _ texts: Range<Int>, through node: NodeID = .broker(1)
   ) async throws {
+    try await produce(cluster, partition, values: texts.map { "record \($0) of \(partition)" }, through: node)
+  }
+
+  func produce(_ cluster: LocalCluster, _ partition: Int32, values: [String], through node: NodeID) async throws {
     let channel = try await cluster.channel(node)
-    for text in texts {
+    for value in values {
       let answer = try await channel.unary(
         API.Broker.produce,
         API.ProduceRequest(
-          topic: "t", partition: partition, acks: .all,
-          records: [API.Record(value: Array("record \(text) of \(partition)".utf8))]), options: options())
+          topic: "t", partition: partition, acks: .all, records: [API.Record(value: Array(value.utf8))]),
+        options: options())
       let part = try #require(answer.partitions.first)
       try #require(part.error == nil, "\(String(describing: part.error))")
     }

@@ -28,6 +28,9 @@ extension BrokerReplicationTests {
 
   private func expected(_ count: Int) -> [String] { (0..<count).map { "record \($0) of 0" } }
 
+  /// Values after which a leader no longer has the earlier batches in memory, and reads them from its file.
+  private var largeValues: [String] { ["a", "b", "c"].map { String(repeating: $0, count: 20_000) } }
+
   @Test("a leader that meets a damaged batch lets another lead, and mends its replica from that")
   func damagedWhileStopped() async throws {
     try await LocalCluster.with(.init(brokers: 3)) { cluster in
@@ -60,11 +63,11 @@ extension BrokerReplicationTests {
       let first = try await leader(cluster)
       let away = other(than: first)
       await cluster.stop(.broker(away))
-      try await produce(cluster, 0, 10..<200, through: .broker(first))
+      try await produce(cluster, 0, values: expected(200)[10...] + largeValues, through: .broker(first))
       try await cluster.flipBit(of: try await place(cluster, 0), on: .broker(first), at: 8000)
       try await cluster.start(.broker(away))
       try await untilMended(cluster, on: first)
-      #expect(try await values(cluster, 0, through: .broker(away)) == expected(200))
+      #expect(try await values(cluster, 0, through: .broker(away)) == expected(200) + largeValues)
     }
   }
 
@@ -157,11 +160,11 @@ extension BrokerReplicationTests {
   func rottedStructured() async throws {
     try await LocalCluster.with(.init(brokers: 3)) { cluster in
       try await cluster.createTopic("t", partitions: 1)
-      try await produce(cluster, 0, 0..<50)
       let first = try await leader(cluster)
+      try await produce(cluster, 0, values: expected(50) + largeValues, through: .broker(first))
       try await cluster.flipBit(of: try await place(cluster, 0), on: .broker(first), at: 1000)
       // The same stream continues with the next leader.
-      #expect(try await values(cluster, 0, through: .broker(first)) == expected(50))
+      #expect(try await values(cluster, 0, through: .broker(first)) == expected(50) + largeValues)
       try await untilMended(cluster, on: first)
     }
   }

@@ -44,8 +44,8 @@ actor LocalCluster {
     var heartbeat = "200ms"
     /// Whether each broker is in its own rack: "r1", "r2" and so on.
     var hasRacks = false
-    /// The time between two scrubs of a log.
-    var scrubInterval = "7d"
+    /// The time between two scrubs of a log; nil for none, so that no test passes because a scrub finds its damage.
+    var scrubInterval: String?
     /// The address that every node advertises on a second listener; nil for no such listener.
     var outside: String?
   }
@@ -187,7 +187,7 @@ actor LocalCluster {
         "data:\n  folder: \(folder.path)/\(id)\nbrokers:\n  lease: \(options.lease)\n  heartbeat: \(options.heartbeat)\n"
     case .broker:
       text += "data:\n  folders:\n    - \(folder.path)/\(id)\n"
-      text += "scrub:\n  interval: \(options.scrubInterval)\n"
+      text += "scrub:\n  \(options.scrubInterval.map { "interval: \($0)" } ?? "bytes-per-second: 0")\n"
       if options.hasRacks { text += "rack: r\(id.number)\n" }
     case .groupCoordinator, .client:
       text += "groups:\n  session-timeout: \(options.sessionTimeout)\n  heartbeat: 300ms\n"
