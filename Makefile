@@ -50,16 +50,8 @@ run: build ## start a cluster, send a real file through it, compare (INPUT=FILE,
 dev: build ## start a cluster and keep it up (NEWSWIRE_DATA=DIR)
 	@exec $(BIN)/newswire dev --data "$${NEWSWIRE_DATA:-.build/dev}"
 
-# These start clusters of their own and wait most of the time, so two of them run at once.
-WAITING_TESTS := test-end-to-end test-crashes test-command-line test-deploy test-power-failure test-interop test-allocations
-
 .PHONY: test
-test: test-swift test-simulation test-fuzz test-waiting test-torture test-package ## all tests
-
-.PHONY: test-waiting
-test-waiting: build python-environment
-	@echo "two at a time, each with its output at its end: $(WAITING_TESTS)"
-	+$(MAKE) --no-print-directory -j2 --output-sync=target $(WAITING_TESTS)
+test: test-swift test-simulation test-fuzz test-programs test-package ## all tests
 
 .PHONY: test-swift
 test-swift: deps
@@ -82,9 +74,11 @@ simulate: build ## run clusters in simulation, with faults (RUNS=N, SEED=N, MINU
 # Python has its tests beside the things that they test; pytest finds them by folder.
 PYTEST = "$$(Tests/python-environment)" -m pytest -p no:cacheprovider --quiet -rs
 
-.PHONY: python-environment
-python-environment:
-	@Tests/python-environment > /dev/null
+# These start clusters of their own and wait much of the time, so two files run at once for each core.
+.PHONY: test-programs
+test-programs: build
+	$(PYTEST) --numprocesses $$((2 * $$(nproc))) --dist loadfile --no-loadscope-reorder \
+	  $(addprefix Tests/,Crashes Torture Allocations Deploy CommandLine EndToEnd PowerFailure Interop)
 
 .PHONY: test-power-failure
 test-power-failure: build

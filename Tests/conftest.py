@@ -8,3 +8,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 # Brokers that share few cores would have one event loop each, unlike those on machines of their own.
 os.environ.setdefault("NEWSWIRE_LOOPS", "2")
+
+
+def pytest_make_parametrize_id(val):
+    """Names long bytes by their number: they may be random, or megabytes."""
+    return f"{len(val)} bytes" if isinstance(val, bytes) and len(val) > 16 else None

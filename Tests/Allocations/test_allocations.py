@@ -8,21 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from Harness.cluster import ROOT, Cluster, programs
+from Harness.cluster import Cluster, programs
+from Harness.preloading import library
 from Harness.stubs import broker
 
 SOURCE = Path(__file__).resolve().parent / "counting.c"
-LIBRARY = ROOT / ".build" / "allocations" / "counting.so"
 FEW = 10_000
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
-
-
-def library():
-    LIBRARY.parent.mkdir(parents=True, exist_ok=True)
-    flags = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"]
-    subprocess.run(["gcc", *flags, "-o", LIBRARY, SOURCE, "-lcrypto"], check=True)
-    return LIBRARY
 
 
 class Counted(Cluster):
@@ -31,7 +24,7 @@ class Counted(Cluster):
     def __init__(self, scratch, brokers=1, **settings):
         self.counts = scratch / "counts"
         self.counts.mkdir()
-        environment = {"LD_PRELOAD": str(library()), "ALLOCATIONS_FOLDER": str(self.counts), **settings}
+        environment = {"LD_PRELOAD": library(SOURCE, linked=["crypto"]), "ALLOCATIONS_FOLDER": str(self.counts), **settings}
         super().__init__(scratch / "data", "--brokers", str(brokers), "--no-restart", environment=environment)
 
     def allocations(self):

@@ -1,5 +1,6 @@
 """Python modules for the protocol, generated from Protos/ as any other client would."""
 
+import fcntl
 import importlib
 import os
 import sys
@@ -16,13 +17,16 @@ OUT = ROOT / ".build" / "python-stubs"
 def generate(protos, includes):
     """Generates modules for .proto files into OUT if any of them is newer, and makes them importable."""
     mark = OUT / ("." + "-".join(p.stem for p in protos))
-    if not mark.exists() or any(p.stat().st_mtime > mark.stat().st_mtime for p in protos):
-        OUT.mkdir(parents=True, exist_ok=True)
-        wellknown = Path(grpc_tools.__file__).parent / "_proto"
-        paths = [f"-I{path}" for path in [*includes, wellknown]]
-        if protoc.main(["", *paths, f"--python_out={OUT}", f"--grpc_python_out={OUT}", *map(str, protos)]) != 0:
-            raise RuntimeError("protoc refused the protos")
-        mark.touch()
+    OUT.mkdir(parents=True, exist_ok=True)
+    # Several processes of a test run come here at once.
+    with open(OUT / ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not mark.exists() or any(p.stat().st_mtime > mark.stat().st_mtime for p in protos):
+            wellknown = Path(grpc_tools.__file__).parent / "_proto"
+            paths = [f"-I{path}" for path in [*includes, wellknown]]
+            if protoc.main(["", *paths, f"--python_out={OUT}", f"--grpc_python_out={OUT}", *map(str, protos)]) != 0:
+                raise RuntimeError("protoc refused the protos")
+            mark.touch()
     if str(OUT) not in sys.path:
         sys.path.insert(0, str(OUT))
 

@@ -1,23 +1,12 @@
 """Disks that fail on demand: a process gets I/O errors in its folder while a test wants it to."""
 
 import os
-import subprocess
 import threading
 from pathlib import Path
 
-from Harness.cluster import ROOT
+from Harness.preloading import library
 
 SOURCE = Path(__file__).resolve().parent / "ailing.c"
-LIBRARY = ROOT / ".build" / "torture" / "ailing.so"
-
-
-def library():
-    """The path of the preloadable library, which is built if it is missing or older than its source."""
-    if not LIBRARY.exists() or SOURCE.stat().st_mtime > LIBRARY.stat().st_mtime:
-        LIBRARY.parent.mkdir(parents=True, exist_ok=True)
-        flags = ["-std=c11", "-O2", "-Wall", "-Wextra", "-Werror", "-shared", "-fPIC"]
-        subprocess.run(["gcc", *flags, "-o", LIBRARY, SOURCE], check=True)
-    return LIBRARY
 
 
 class AilingDisk:
@@ -26,7 +15,7 @@ class AilingDisk:
     def __init__(self, folder):
         self.control = Path(f"{folder}.ailing")
         self.environment = {
-            "LD_PRELOAD": str(library()),
+            "LD_PRELOAD": library(SOURCE),
             "AILING_ROOT": str(folder),
             "AILING_CONTROL": str(self.control),
         }

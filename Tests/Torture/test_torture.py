@@ -4,6 +4,7 @@ import json
 import os
 import random
 import time
+import warnings
 
 import grpc
 
@@ -191,10 +192,10 @@ def test_nothing_acknowledged_is_lost(scratch, seed):
         torture = Torture(machines, seed)
         torture.say(f"seed {seed}, {SECONDS:.0f} s, {count} replicas")
         if machines.why_proxies is not None:
-            torture.say(f"proxies cut in place of the network: {machines.why_proxies}")
+            warnings.warn(f"proxies cut in place of the network: {machines.why_proxies}")
         for machine, disk in machines.disks.items():
             if disk.why_not is not None:
-                torture.say(f"the disk of {machine} cannot be filled: {disk.why_not}")
+                warnings.warn(f"the disk of {machine} cannot be filled: {disk.why_not}")
         faults = Faults(machines, chance, torture.say)
         try:
             torture.start()
