@@ -173,8 +173,9 @@ func header(
   for _ in 0..<count {
     builder.append(key: nil, value: Array(repeating: 0, count: bytes), timestamp: Timestamp(timestamp))
   }
-  var header = try builder.build(isControl: isControl).withUnsafeBytes { try RecordBatchHeader(decoding: $0) }
+  var header = try builder.build().withUnsafeBytes { try RecordBatchHeader(decoding: $0) }
   header.producer = producer
+  header.attributes = BatchAttributes(isControl: isControl)
   return header
 }
 

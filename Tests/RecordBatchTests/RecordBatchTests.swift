@@ -1,6 +1,7 @@
 import Model
-import RecordBatch
 import Testing
+
+@testable import RecordBatch
 
 /// A record copied from a batch.
 struct PlainRecord: Equatable {
@@ -79,8 +80,10 @@ struct RecordBatchTests {
     var transactional = RecordBatchBuilder()
     transactional.append(key: Array("k".utf8), value: Array("v".utf8), timestamp: Timestamp(5))
     let first = ProducerStamp(id: ProducerID(1), epoch: ProducerEpoch(0), baseSequence: 0)
-    let built = try transactional.build(producer: first, isTransactional: true)
-    #expect(built == Vectors.withoutEpoch(Vectors.transactional))
+    let built = try transactional.build(producer: first)
+    var header = try built.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }
+    header.attributes = BatchAttributes(isTransactional: true)
+    #expect(try header.sealed(built) == Vectors.withoutEpoch(Vectors.transactional))
   }
 
   @Test("another implementation's batches are valid and say what was put in")

@@ -108,7 +108,7 @@ final class MetadataLog {
 
   /// Appends records, the first one at `offset`, and syncs them.
   func append(_ records: [[UInt8]], at offset: MetadataOffset) throws {
-    var builder = RecordBatchBuilder(capacity: records.reduce(128) { $0 + $1.count + 16 })
+    var builder = RecordBatchBuilder()
     let now = wallClock()
     for record in records { builder.append(key: nil, value: record, timestamp: now) }
     let appended = try log.append(ByteSlice(try builder.build()), leaderEpoch: .zero, sync: .immediately, now: now)

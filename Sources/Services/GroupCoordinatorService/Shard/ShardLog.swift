@@ -52,13 +52,13 @@ struct ShardLog: Sendable {
   ) async throws -> API.ProducedPartition {
     // The epoch is stored in the log, so that every later leader knows it too.
     let stamp = ProducerStamp(id: ProducerID(ofWriter: epoch), epoch: ProducerEpoch(0), baseSequence: -1)
-    var builder = RecordBatchBuilder(capacity: 4096)
+    var builder = RecordBatchBuilder()
     for record in records {
       let (key, value) = GroupRecordCodec.encode(record)
       let size = RecordBatchBuilder.sizeMax(keyBytes: key.count, valueBytes: value?.count ?? 0)
       if !builder.isEmpty, builder.sizeInBytes + size > Self.batchBytesMax {
         _ = try await append(try builder.build(producer: stamp), under: epoch, in: leaderEpoch)
-        builder = RecordBatchBuilder(capacity: 4096)
+        builder = RecordBatchBuilder()
       }
       builder.append(key: key, value: value, timestamp: time)
     }
