@@ -4,7 +4,7 @@ import Testing
 
 private enum Table {
   static let bootstrap = CommandOption(
-    "bootstrap", .endpoints(), default: "localhost:9190", environment: "NEWSWIRE_BOOTSTRAP",
+    "bootstrap", .endpoint(), default: "localhost:9190", environment: "NEWSWIRE_BOOTSTRAP",
     help: "where the cluster is")
   static let output = CommandOption(
     "output", .choice(["text", "json"]), default: "text", help: "the form of the answer")
@@ -15,9 +15,8 @@ private enum Table {
   static let settings = CommandOption("config", .namedValue, repeatable: true, help: "a setting of the topic")
   static let linger = CommandOption("linger", .duration(), help: "how long to wait for more records")
   static let batch = CommandOption("batch-bytes", .size(1...(1 << 30)), help: "the size of a batch")
-  static let dryRun = CommandFlag(
-    "dry-run", short: "n", environment: "NEWSWIRE_DRY_RUN", help: "only say what would be done")
-  static let key = CommandOption("key", .path, required: true, environment: "NEWSWIRE_KEY", help: "the private key")
+  static let dryRun = CommandFlag("dry-run", short: "n", help: "only say what would be done")
+  static let key = CommandOption("key", .path, environment: "NEWSWIRE_KEY", help: "the private key")
 
   static let program = Program(
     Command(
@@ -88,18 +87,17 @@ private func complaint(_ line: String..., environment: [String: String] = [:]) -
       #expect(arguments.commandPath == ["newswire", "topics", "create"])
       #expect(arguments.value(Table.partitions) == 12)
       #expect(arguments.value(Table.topic) == "orders")
+      #expect(arguments.contains(Table.dryRun) == line.contains("-np12"))
     }
   }
 
   @Test("an option that is absent has its default, or the environment's value")
   func defaults() throws {
-    let arguments = try parse(
-      "topics", "create", "x", environment: ["NEWSWIRE_BOOTSTRAP": "a:1,[::1]:2", "NEWSWIRE_DRY_RUN": "true"])
+    let arguments = try parse("topics", "create", "x", environment: ["NEWSWIRE_BOOTSTRAP": "[::1]:2"])
     #expect(arguments.value(Table.partitions) == 6)
-    #expect(arguments.value(Table.bootstrap) == [Endpoint(host: "a", port: 1), Endpoint(host: "::1", port: 2)])
+    #expect(arguments.value(Table.bootstrap) == Endpoint(host: "::1", port: 2))
     #expect(arguments[Table.linger] == nil)
-    #expect(arguments.contains(Table.dryRun))
-    #expect(!arguments.isGiven(Table.bootstrap))
+    #expect(!arguments.contains(Table.dryRun))
   }
 
   @Test("the line goes before the environment, and the last value counts")
@@ -107,9 +105,8 @@ private func complaint(_ line: String..., environment: [String: String] = [:]) -
     let arguments = try parse(
       "--bootstrap", "a:1", "topics", "create", "x", "--bootstrap", "b:2", "--output=json",
       environment: ["NEWSWIRE_BOOTSTRAP": "c:3"])
-    #expect(arguments.value(Table.bootstrap) == [Endpoint(host: "b", port: 2)])
+    #expect(arguments.value(Table.bootstrap) == Endpoint(host: "b", port: 2))
     #expect(arguments.value(Table.output) == "json")
-    #expect(arguments.isGiven(Table.bootstrap))
   }
 
   @Test("a repeatable option keeps all its values in order")
@@ -166,10 +163,9 @@ private func complaint(_ line: String..., environment: [String: String] = [:]) -
     #expect(complaint("topics", "create", "a", "b").contains(#"unexpected word "b""#))
     #expect(complaint("topics", "create", "x", "--partitions").contains("--partitions needs a value: --partitions N"))
     #expect(complaint("topics", "create", "x", "--dry-run=yes").contains("--dry-run does not take a value"))
-    #expect(complaint("cat").contains("--key PATH is missing: give it, or set NEWSWIRE_KEY"))
     #expect(
       complaint("topics", "list", environment: ["NEWSWIRE_BOOTSTRAP": "a:b:c"]).contains(
-        #"the environment variable NEWSWIRE_BOOTSTRAP: "a:b:c" is not a list of addresses"#))
+        #"the environment variable NEWSWIRE_BOOTSTRAP: "a:b:c" is not an address"#))
   }
 
   @Test("help shows synopsis, arguments, options with defaults and environment, and examples")
@@ -196,19 +192,18 @@ private func complaint(_ line: String..., environment: [String: String] = [:]) -
               --config K=V        a setting of the topic (may be given several times)
               --linger DURATION   how long to wait for more records
               --batch-bytes SIZE  the size of a batch
-          -n, --dry-run           only say what would be done (environment: NEWSWIRE_DRY_RUN)
+          -n, --dry-run           only say what would be done
 
         SETTINGS
           flush         when records are synced
           retention.ms  how long they stay
 
         COMMON OPTIONS
-              --bootstrap HOST:PORT[,…]
-                                        where the cluster is (default: localhost:9190; environment:
-                                        NEWSWIRE_BOOTSTRAP)
-              --output text|json        the form of the answer (default: text)
-          -h, --help                    show this help
-              --version                 show the version
+              --bootstrap HOST:PORT  where the cluster is (default: localhost:9190; environment:
+                                     NEWSWIRE_BOOTSTRAP)
+              --output text|json     the form of the answer (default: text)
+          -h, --help                 show this help
+              --version              show the version
 
         EXAMPLES
           # a topic of six partitions

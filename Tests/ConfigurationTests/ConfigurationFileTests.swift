@@ -16,9 +16,9 @@ private enum Keys {
     "tls.reload_interval", .duration(), default: "60s", meaning: "How often the files are looked at.")
   static let folders = ConfigurationList(
     "data_folders", .path, default: ["/var/lib/newswire"], meaning: "Where the logs are kept.")
-  static let coordinators = ConfigurationMap(
+  static let coordinators = ConfigurationList(
     "coordinators", .endpoint(defaultPort: 9190), required: true,
-    example: [NamedValue(name: "1", value: "localhost:9190")], meaning: "The coordinators by number.")
+    example: ["localhost:9190"], meaning: "The coordinators.")
   static let name = ConfigurationKey("name", .text, required: true, example: "main", meaning: "What it is called.")
   static let bind = ConfigurationKey("bind", .endpoint(), default: "[::]:9191", meaning: "Where it listens.")
   static let listeners = ConfigurationRecords(
@@ -32,7 +32,7 @@ private enum Keys {
 
 private let least = """
   node_id: 3
-  coordinators: {1: a:1}
+  coordinators: ["a:1"]
   tls: {certificate: /c}
 
   """
@@ -50,6 +50,10 @@ private func problems(_ text: String, _ environment: [String: String] = [:]) -> 
   }
 }
 
+extension Configuration {
+  fileprivate func isSet(_ key: any ConfigurationSetting) -> Bool { settings[key.declaration.name] != nil }
+}
+
 @Suite struct ConfigurationFileTests {
   @Test("values are read with their types, and what is absent has its default")
   func typed() throws {
@@ -62,8 +66,8 @@ private func problems(_ text: String, _ environment: [String: String] = [:]) -> 
         certificate: /c.pem
       data_folders: [/a, /b]
       coordinators:
-        1: one:9190
-        2: two
+        - one:9190
+        - two
       listeners:
         - name: inner
         - {name: outer, bind: "1.2.3.4:5"}
@@ -75,8 +79,8 @@ private func problems(_ text: String, _ environment: [String: String] = [:]) -> 
     #expect(configuration.value(Keys.certificate) == "/c.pem")
     #expect(configuration.value(Keys.reload) == .seconds(60))
     #expect(configuration[Keys.folders] == ["/a", "/b"])
-    #expect(configuration[Keys.coordinators].map(\.name) == ["1", "2"])
-    #expect(configuration[Keys.coordinators].map(\.value.port) == [9190, 9190])
+    #expect(configuration[Keys.coordinators].map(\.host) == ["one", "two"])
+    #expect(configuration[Keys.coordinators].map(\.port) == [9190, 9190])
     #expect(configuration[Keys.listeners].map { $0.value(Keys.name) } == ["inner", "outer"])
     #expect(configuration[Keys.listeners].map { $0.value(Keys.bind).port } == [9191, 5])
     #expect(configuration.isSet(Keys.segment) && !configuration.isSet(Keys.interval))
@@ -88,14 +92,14 @@ private func problems(_ text: String, _ environment: [String: String] = [:]) -> 
       least + "rack: a\n",
       [
         "NEWSWIRE_RACK": "b", "NEWSWIRE_TLS_RELOAD_INTERVAL": "2s", "NEWSWIRE_DATA_FOLDERS": "/x,/y",
-        "NEWSWIRE_COORDINATORS": "7=h:1,8=h:2", "NEWSWIRE_LISTENERS": "name=p,bind=h:1;name=q", "NEWSWIRE_NODE_ID": "",
+        "NEWSWIRE_COORDINATORS": "h:7,h:8", "NEWSWIRE_LISTENERS": "name=p,bind=h:1;name=q", "NEWSWIRE_NODE_ID": "",
         "UNRELATED": "1",
       ])
     #expect(configuration[Keys.rack] == "b")
     #expect(configuration.value(Keys.nodeID) == 3)
     #expect(configuration.value(Keys.reload) == .seconds(2))
     #expect(configuration[Keys.folders] == ["/x", "/y"])
-    #expect(configuration[Keys.coordinators].map(\.name) == ["7", "8"])
+    #expect(configuration[Keys.coordinators].map(\.port) == [7, 8])
     #expect(configuration[Keys.listeners].map { $0.value(Keys.name) } == ["p", "q"])
   }
 
@@ -103,7 +107,7 @@ private func problems(_ text: String, _ environment: [String: String] = [:]) -> 
   func withoutFile() throws {
     let configuration = try Keys.table.load(
       path: nil,
-      environment: ["NEWSWIRE_NODE_ID": "1", "NEWSWIRE_COORDINATORS": "1=a:1", "NEWSWIRE_TLS_CERTIFICATE": "/c"])
+      environment: ["NEWSWIRE_NODE_ID": "1", "NEWSWIRE_COORDINATORS": "a:1", "NEWSWIRE_TLS_CERTIFICATE": "/c"])
     #expect(configuration.value(Keys.nodeID) == 1)
   }
 

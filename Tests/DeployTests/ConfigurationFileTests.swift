@@ -90,6 +90,6 @@ struct ConfigurationFileTests {
   @Test("the file that a service prints itself is right as well", arguments: InstalledFile.all)
   func printed(file: InstalledFile) throws {
     let configuration = try file.load(file.table.defaultFile)
-    #expect(configuration.isSet(NodeKeys.id))
+    #expect(configuration[NodeKeys.id] == 1)
   }
 }

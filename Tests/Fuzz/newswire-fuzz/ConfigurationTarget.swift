@@ -9,7 +9,8 @@ private let table = ConfigurationTable(
     ConfigurationKey("limits.bytes", .size(0...(1 << 40)), default: "1MiB", meaning: "A size."),
     ConfigurationKey("shutdown.grace", .duration(.zero ... .seconds(600)), default: "10s", meaning: "A duration."),
     ConfigurationList("coordinators", .endpoint(defaultPort: 9190), meaning: "A list."),
-    ConfigurationMap("labels", .text, meaning: "A map."),
+    ConfigurationKey("labels.rack", .text, meaning: "A quoted text."),
+    ConfigurationKey("labels.text", .text, meaning: "A long text."),
     ConfigurationRecords(
       "listeners",
       fields: [

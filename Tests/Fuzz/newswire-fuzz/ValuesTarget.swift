@@ -12,7 +12,7 @@ func fuzzValues(_ bytes: UnsafeRawBufferPointer) {
   case 1: checkSame("duration", text, parse: durationValue, write: durationText)
   case 2:
     checkSame("endpoint", text, parse: { Endpoint($0) }, write: \.description)
-    _ = ValueKind.endpoints(defaultPort: 1).parse(text)
+    _ = ValueKind.endpoint(defaultPort: 1).parse(text)
     _ = ValueKind.namedValue.parse(text)
   case 3: checkSame("node name", text, parse: { try? NodeName($0) }, write: \.description)
   case 4:
@@ -46,7 +46,7 @@ private func checkTopicConfiguration(_ text: String) {
 }
 
 private let partitions = CommandOption("partitions", short: "p", .integer(1...100), default: "1", help: "A number.")
-private let linger = CommandOption("linger", .duration(), required: true, environment: "LINGER", help: "A duration.")
+private let linger = CommandOption("linger", .duration(), environment: "LINGER", help: "A duration.")
 private let settings = CommandOption("config", .namedValue, repeatable: true, help: "Settings.")
 private let isQuiet = CommandFlag("quiet", short: "q", help: "A flag.")
 private let topic = CommandArgument("TOPIC", .text, help: "A word.")
@@ -66,7 +66,7 @@ private func checkCommandLine(_ text: String) {
   switch program.parse(text.split(separator: "\n").map(String.init), environment: [:]) {
   case .run(_, let arguments):
     _ = arguments.value(partitions) + arguments.all(settings).count + arguments.all(sizes).count
-    _ = (arguments.value(linger), arguments.value(topic), arguments.contains(isQuiet))
+    _ = (arguments[linger], arguments.value(topic), arguments.contains(isQuiet))
   case .show(let text), .refuse(let text):
     guard text.hasPrefix("fuzz") else { fatalError("not from whom it was expected: \(text)") }
   }

@@ -70,7 +70,7 @@ func inCluster(
 
 /// The existing topic whose name is closest to an unknown one given by the user.
 private func nearestTopic(_ client: NewswireClient, _ arguments: Arguments) async -> String? {
-  let named = (arguments[CommonOptions.topic].map { [$0] } ?? []) + arguments.all(CommonOptions.topics)
+  let named = arguments.all(CommonOptions.topic) + arguments.all(CommonOptions.topics)
   guard let topics = try? await client.admin.listTopics().map(\.name) else { return nil }
   return named.first { !topics.contains($0) }.flatMap { nearestWord(to: $0, among: topics) }
 }

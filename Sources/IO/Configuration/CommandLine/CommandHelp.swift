@@ -38,14 +38,11 @@ struct CommandHelp {
   }
 
   private var synopsis: String {
-    var words = [path.joined(separator: " ")]
-    words += command.options.map(\.declaration).filter(\.isRequired).map { "--\($0.name) \($0.placeholder ?? "")" }
-    words.append("[OPTIONS]")
+    var words = path + ["[OPTIONS]"]
     if !command.subcommands.isEmpty { words.append(command.action == nil ? "COMMAND …" : "[COMMAND …]") }
     words += command.arguments.map(\.position).map {
       switch $0.count {
       case .one: $0.name
-      case .optional: "[\($0.name)]"
       case .oneOrMore: "\($0.name)…"
       case .any: "[\($0.name)…]"
       }
@@ -57,7 +54,6 @@ struct CommandHelp {
     let short = option.short.map { "-\($0), " } ?? "    "
     let value = option.placeholder.map { " \($0)" } ?? ""
     var remarks: [String] = []
-    if option.isRequired { remarks.append("required") }
     if option.isRepeatable { remarks.append("may be given several times") }
     if let text = option.defaultText { remarks.append("default: \(text.isEmpty ? "none" : text)") }
     if let variable = option.environment { remarks.append("environment: \(variable)") }

@@ -12,7 +12,6 @@ public struct OptionDeclaration: Sendable {
   /// The placeholder for the value in help texts; nil for an option without a value.
   let placeholder: String?
   let defaultText: String?
-  let isRequired: Bool
   let isRepeatable: Bool
   let environment: String?
   let help: String
@@ -26,17 +25,15 @@ public struct CommandOption<Value: Sendable>: CommandLineOption {
   let kind: ValueKind<Value>
 
   /// Declares `--name`. The default is given as a user would type it. If the option is given several times, the last
-  /// value counts.
-  ///
-  /// A repeatable option keeps all values. A required one must be given on the command line or in the environment.
+  /// value counts, unless it is repeatable.
   public init(
     _ name: String, short: Character? = nil, _ kind: ValueKind<Value>, default defaultText: String? = nil,
-    required: Bool = false, repeatable: Bool = false, environment: String? = nil, help: String
+    repeatable: Bool = false, environment: String? = nil, help: String
   ) {
     precondition(defaultText.map { kind.parse($0) != nil } ?? true, "the default of --\(name) is wrong")
     self.kind = kind
     declaration = OptionDeclaration(
-      name: name, short: short, placeholder: kind.placeholder, defaultText: defaultText, isRequired: required,
+      name: name, short: short, placeholder: kind.placeholder, defaultText: defaultText,
       isRepeatable: repeatable, environment: environment, help: help, complaint: kind.complaint(about:))
   }
 }
@@ -46,11 +43,11 @@ public struct CommandFlag: CommandLineOption {
   /// The option's declaration.
   public let declaration: OptionDeclaration
 
-  /// Declares `--name`. The value `true` sets it in the environment.
-  public init(_ name: String, short: Character? = nil, environment: String? = nil, help: String) {
+  /// Declares `--name`.
+  public init(_ name: String, short: Character? = nil, help: String) {
     declaration = OptionDeclaration(
-      name: name, short: short, placeholder: nil, defaultText: nil, isRequired: false, isRepeatable: false,
-      environment: environment, help: help, complaint: ValueKind.boolean.complaint(about:))
+      name: name, short: short, placeholder: nil, defaultText: nil, isRepeatable: false,
+      environment: nil, help: help, complaint: { _ in nil })
   }
 }
 
@@ -64,8 +61,6 @@ public protocol CommandLineArgument: Sendable {
 public enum ArgumentCount: Sendable {
   /// Exactly one.
   case one
-  /// At most one.
-  case optional
   /// One or more; only for the last argument.
   case oneOrMore
   /// Any number; only for the last argument.

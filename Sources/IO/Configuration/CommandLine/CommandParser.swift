@@ -59,15 +59,11 @@ struct CommandParser {
     var arguments = Arguments(commandPath: path)
     arguments.optionTexts = optionTexts
     for option in options where optionTexts[option.name] == nil {
-      if let variable = option.environment, let text = environment[variable], !text.isEmpty {
-        if let complaint = option.complaint(text) {
-          throw UsageError("the environment variable \(variable): \(complaint)")
-        }
-        arguments.environmentTexts[option.name] = text
-      } else if option.isRequired {
-        let other = option.environment.map { ", or set \($0)" } ?? ""
-        throw UsageError("--\(option.name) \(option.placeholder ?? "") is missing: give it\(other)")
+      guard let variable = option.environment, let text = environment[variable], !text.isEmpty else { continue }
+      if let complaint = option.complaint(text) {
+        throw UsageError("the environment variable \(variable): \(complaint)")
       }
+      arguments.environmentTexts[option.name] = text
     }
     arguments.argumentTexts = try place(words)
     return arguments
@@ -77,17 +73,8 @@ struct CommandParser {
     var rest = words[...]
     var placed: [String: [String]] = [:]
     for argument in command.arguments.map(\.position) {
-      let taken: ArraySlice<String>
-      switch argument.count {
-      case .one, .optional: taken = rest.prefix(1)
-      case .oneOrMore, .any: taken = rest
-      }
-      if taken.isEmpty {
-        switch argument.count {
-        case .one, .oneOrMore: throw UsageError("\(argument.name) is missing: \(argument.help)")
-        case .optional, .any: continue
-        }
-      }
+      let taken = argument.count == .one ? rest.prefix(1) : rest
+      if taken.isEmpty, argument.count != .any { throw UsageError("\(argument.name) is missing: \(argument.help)") }
       for word in taken {
         if let complaint = argument.complaint(word) { throw UsageError("\(argument.name): \(complaint)") }
       }

@@ -11,7 +11,7 @@ public struct Configuration: Sendable {
   /// The value of a key, from the environment, the file or its default, in that order; nil if there is none.
   public subscript<Value>(key: ConfigurationKey<Value>) -> Value? {
     guard case .scalar(let text) = value(of: key.declaration) else { return nil }
-    return parsed(text, key.kind)
+    return key.kind.value(ofChecked: text)
   }
 
   /// The value of a key that has a default or is required.
@@ -23,24 +23,13 @@ public struct Configuration: Sendable {
   /// The values of a list; empty if it is not set.
   public subscript<Value>(key: ConfigurationList<Value>) -> [Value] {
     guard case .list(let texts) = value(of: key.declaration) else { return [] }
-    return texts.map { parsed($0, key.kind) }
-  }
-
-  /// The entries of a map, in the order in which they were set; empty if it is not set.
-  public subscript<Value>(key: ConfigurationMap<Value>) -> [(name: String, value: Value)] {
-    guard case .map(let entries) = value(of: key.declaration) else { return [] }
-    return entries.map { ($0.name, parsed($0.value, key.kind)) }
+    return texts.map { key.kind.value(ofChecked: $0) }
   }
 
   /// The records of a list of records; empty if it is not set.
   public subscript(key: ConfigurationRecords) -> [ConfigurationRecord] {
     guard case .records(let records) = value(of: key.declaration) else { return [] }
     return records.map { ConfigurationRecord(texts: $0) }
-  }
-
-  /// True if the key is set in the file or the environment.
-  public func isSet(_ key: any ConfigurationSetting) -> Bool {
-    settings[key.declaration.name] != nil
   }
 
   /// Creates an error about a value that only the service can recognize as wrong. The message includes where the value
@@ -65,9 +54,9 @@ public struct ConfigurationRecord: Sendable {
 
   /// The value of one of the record's keys, or its default; nil if there is none.
   public subscript<Value>(key: ConfigurationKey<Value>) -> Value? {
-    if let text = texts[key.declaration.name] { return parsed(text, key.kind) }
+    if let text = texts[key.declaration.name] { return key.kind.value(ofChecked: text) }
     guard case .scalar(let text) = key.declaration.defaultValue else { return nil }
-    return parsed(text, key.kind)
+    return key.kind.value(ofChecked: text)
   }
 
   /// The value of a key that has a default or is required.
@@ -75,11 +64,6 @@ public struct ConfigurationRecord: Sendable {
     guard let value = self[key] else { preconditionFailure("\(key.declaration.name) may be absent") }
     return value
   }
-}
-
-private func parsed<Value>(_ text: String, _ kind: ValueKind<Value>) -> Value {
-  guard let value = kind.parse(text) else { preconditionFailure("a value was not checked") }
-  return value
 }
 
 /// All problems found in a configuration.

@@ -94,7 +94,6 @@ struct ConfigurationLoader {
   private func flawedLine(_ shape: SettingDeclaration.Shape, _ node: YAMLNode) -> Int? {
     switch (shape, node.content) {
     case (.list(let kind), .list(let elements)): elements.first { isFlawed(.scalar(kind), $0) }?.line
-    case (.map(let kind), .map(let entries)): entries.first { isFlawed(.scalar(kind), $0.value) }?.line
     case (.records, .list(let elements)):
       elements.first { isFlawed(shape, YAMLNode(line: $0.line, content: .list([$0]))) }?.line
     default: nil

@@ -20,19 +20,15 @@ public struct SettingDeclaration: Sendable {
   enum Shape: Sendable {
     case scalar(ScalarKind)
     case list(ScalarKind)
-    case map(ScalarKind)
     case records([SettingDeclaration])
   }
 
   init(
-    name: String, environment: String? = nil, shape: Shape, isRequired: Bool, defaultValue: SettingValue?,
+    name: String, shape: Shape, isRequired: Bool, defaultValue: SettingValue?,
     example: SettingValue?, meaning: String
   ) {
     self.name = name
-    self.environment =
-      environment
-      ?? "NEWSWIRE_"
-      + String(name.map { $0 == "." || $0 == "-" ? "_" : Character($0.uppercased()) })
+    environment = "NEWSWIRE_" + String(name.map { $0 == "." || $0 == "-" ? "_" : Character($0.uppercased()) })
     self.shape = shape
     self.isRequired = isRequired
     self.defaultValue = defaultValue
@@ -61,7 +57,6 @@ struct ScalarKind: Sendable {
 enum SettingValue: Sendable, Hashable {
   case scalar(String)
   case list([String])
-  case map([NamedValue])
   case records([[String: String]])
 }
 
@@ -71,7 +66,6 @@ extension SettingDeclaration.Shape {
     switch (self, value) {
     case (.scalar(let kind), .scalar(let text)): kind.complaint(text)
     case (.list(let kind), .list(let texts)): texts.lazy.compactMap(kind.complaint).first
-    case (.map(let kind), .map(let entries)): entries.lazy.compactMap { kind.complaint($0.value) }.first
     case (.records(let fields), .records(let records)):
       records.lazy.compactMap { record in recordComplaint(fields, record) }.first
     default: "a value of another shape"
@@ -109,11 +103,11 @@ public struct ConfigurationKey<Value: Sendable>: ConfigurationSetting {
   /// A key without a default is either optional, or required and then needs an example for the default file.
   public init(
     _ name: String, _ kind: ValueKind<Value>, default defaultText: String? = nil, required: Bool = false,
-    example: String? = nil, environment: String? = nil, meaning: String
+    example: String? = nil, meaning: String
   ) {
     self.kind = kind
     declaration = SettingDeclaration(
-      name: name, environment: environment, shape: .scalar(ScalarKind(kind)), isRequired: required,
+      name: name, shape: .scalar(ScalarKind(kind)), isRequired: required,
       defaultValue: defaultText.map { .scalar($0) }, example: example.map { .scalar($0) }, meaning: meaning)
   }
 }
@@ -127,31 +121,12 @@ public struct ConfigurationList<Value: Sendable>: ConfigurationSetting {
   /// Declares a list. If required, it must have at least one value.
   public init(
     _ name: String, _ kind: ValueKind<Value>, default defaultTexts: [String]? = nil, required: Bool = false,
-    example: [String]? = nil, environment: String? = nil, meaning: String
+    example: [String]? = nil, meaning: String
   ) {
     self.kind = kind
     declaration = SettingDeclaration(
-      name: name, environment: environment, shape: .list(ScalarKind(kind)), isRequired: required,
+      name: name, shape: .list(ScalarKind(kind)), isRequired: required,
       defaultValue: defaultTexts.map { .list($0) }, example: example.map { .list($0) }, meaning: meaning)
-  }
-}
-
-/// A key whose entries have names chosen by the operator, such as `1: coordinator-1:9190`. In the environment:
-/// `1=…,2=…`.
-public struct ConfigurationMap<Value: Sendable>: ConfigurationSetting {
-  /// The key's declaration.
-  public let declaration: SettingDeclaration
-  let kind: ValueKind<Value>
-
-  /// Declares a map. If required, it must have at least one entry.
-  public init(
-    _ name: String, _ kind: ValueKind<Value>, default defaultEntries: [NamedValue]? = nil, required: Bool = false,
-    example: [NamedValue]? = nil, environment: String? = nil, meaning: String
-  ) {
-    self.kind = kind
-    declaration = SettingDeclaration(
-      name: name, environment: environment, shape: .map(ScalarKind(kind)), isRequired: required,
-      defaultValue: defaultEntries.map { .map($0) }, example: example.map { .map($0) }, meaning: meaning)
   }
 }
 
@@ -163,14 +138,14 @@ public struct ConfigurationRecords: ConfigurationSetting {
   /// Declares a list of records. Every field must be a `ConfigurationKey`.
   public init(
     _ name: String, fields: [any ConfigurationSetting], default defaultRecords: [[String: String]]? = nil,
-    required: Bool = false, example: [[String: String]]? = nil, environment: String? = nil, meaning: String
+    meaning: String
   ) {
     let fields = fields.map(\.declaration)
     for field in fields {
       guard case .scalar = field.shape else { preconditionFailure("\(name).\(field.name) is not a single value") }
     }
     declaration = SettingDeclaration(
-      name: name, environment: environment, shape: .records(fields), isRequired: required,
-      defaultValue: defaultRecords.map { .records($0) }, example: example.map { .records($0) }, meaning: meaning)
+      name: name, shape: .records(fields), isRequired: false, defaultValue: defaultRecords.map { .records($0) },
+      example: nil, meaning: meaning)
   }
 }

@@ -60,7 +60,6 @@ extension SettingDeclaration.Shape {
     switch self {
     case .scalar(let kind): kind.expectation
     case .list(let kind): "a list, each \(kind.expectation)"
-    case .map(let kind): "names of your own, each with \(kind.expectation)"
     case .records(let fields): "a list of maps with \(fields.map(\.name).joined(separator: ", "))"
     }
   }
@@ -72,7 +71,6 @@ extension SettingValue {
     switch self {
     case .scalar(let text): ["\(key): \(yaml(text))"]
     case .list(let texts): ["\(key):"] + texts.map { "  - \(yaml($0))" }
-    case .map(let entries): ["\(key):"] + entries.map { "  \(yaml($0.name)): \(yaml($0.value))" }
     case .records(let records):
       ["\(key):"]
         + records.flatMap { record in

@@ -9,7 +9,6 @@ func value(_ shape: SettingDeclaration.Shape, node: YAMLNode) throws(ShapeError)
   switch (shape, node.content) {
   case (.scalar, .scalar(let text)): return .scalar(text)
   case (.list, .list(let elements)): return .list(try nonempty(elements, node).map(scalar))
-  case (.map, .map(let entries)): return .map(try unique(nonempty(entries, node)).map(namedValue))
   case (.records, .list(let elements)): return .records(try nonempty(elements, node).map(record))
   default: throw ShapeError(line: node.line, message: "expected \(shape.name), not \(node.shapeName)")
   }
@@ -20,7 +19,6 @@ func value(_ shape: SettingDeclaration.Shape, text: String) throws(ShapeError) -
   switch shape {
   case .scalar: .scalar(text)
   case .list: .list(parts(text, ","))
-  case .map: .map(try parts(text, ",").map(namedValue))
   case .records: .records(try parts(text, ";").map(record))
   }
 }
@@ -31,7 +29,6 @@ extension SettingDeclaration.Shape {
     switch self {
     case .scalar: "a single value"
     case .list: "a list of values"
-    case .map: "a map of names and values"
     case .records: "a list of maps"
     }
   }
@@ -66,10 +63,6 @@ private func record(_ node: YAMLNode) throws(ShapeError) -> [String: String] {
   var fields: [String: String] = [:]
   for entry in try unique(entries) { fields[entry.key] = try scalar(entry.value) }
   return fields
-}
-
-private func namedValue(_ entry: YAMLEntry) throws(ShapeError) -> NamedValue {
-  NamedValue(name: entry.key, value: try scalar(entry.value))
 }
 
 private func record(_ text: String) throws(ShapeError) -> [String: String] {

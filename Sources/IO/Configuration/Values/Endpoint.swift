@@ -62,19 +62,6 @@ extension ValueKind where Value == Endpoint {
   }
 }
 
-extension ValueKind where Value == [Endpoint] {
-  /// One or more `host:port`, separated by commas.
-  public static func endpoints(defaultPort: Int? = nil) -> ValueKind {
-    ValueKind(
-      placeholder: "HOST:PORT[,…]", expectation: "a list of addresses such as broker-1:9191,broker-2:9191"
-    ) { text in
-      let parts = text.split(separator: ",", omittingEmptySubsequences: false)
-      let endpoints = parts.compactMap { Endpoint(String($0), defaultPort: defaultPort) }
-      return endpoints.count == parts.count ? endpoints : nil
-    }
-  }
-}
-
 /// A name and its value, such as `retention.ms=1000`.
 public struct NamedValue: Hashable, Sendable {
   /// The text before the first `=`. Not empty.

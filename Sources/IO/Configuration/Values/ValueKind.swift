@@ -19,6 +19,12 @@ public struct ValueKind<Value: Sendable>: Sendable {
     ValueKind(placeholder: placeholder, expectation: expectation, parse: parse)
   }
 
+  /// The value of a text about which there is no complaint.
+  func value(ofChecked text: String) -> Value {
+    guard let value = parse(text) else { preconditionFailure("a value was not checked") }
+    return value
+  }
+
   /// Describes what is wrong with `text`; nil if it is valid.
   func complaint(about text: String) -> String? {
     parse(text) == nil ? "\(quoted(text)) is not \(expectation)" : nil
