@@ -117,7 +117,7 @@ private let realCodecs: [CompressionCodec] = [.gzip, .snappy, .lz4, .zstd]
     [0, 1, 100, 32_767, 32_768, 32_769, 65_536, 65_537, 1 << 20])
   func roundTrip(codec: CompressionCodec, count: Int) throws {
     let original = sample(count)
-    for level in [nil, codec.levels?.lowerBound, codec.levels?.upperBound, -1000, 1000] {
+    for level in [nil, -1000, 1000] {
       let compressed = try codec.compress(original, level: level)
       #expect(try codec.decompress(compressed, limit: count) == original)
       if codec != .none, count > 1000 { #expect(compressed.count < count) }
@@ -241,7 +241,5 @@ private let realCodecs: [CompressionCodec] = [.gzip, .snappy, .lz4, .zstd]
     #expect(throws: RecordBatchError.decompressionFailed("over 99 bytes come out of zstd")) {
       try compressed.withUnsafeBytes { try decompressRecords(.zstd, $0, 99) }
     }
-    #expect(CompressionCodec(name: "lz4") == .lz4)
-    #expect(CompressionCodec(name: "zip") == nil)
   }
 }

@@ -109,7 +109,7 @@ private let latency = HistogramDescription(
   @Test("outside of systemd nobody is told anything")
   func serviceManager() {
     #expect(ServiceManager.keepAliveInterval == nil)
-    ServiceManager.status("two\nlines")
+    ServiceManager.ready()
   }
 }
 

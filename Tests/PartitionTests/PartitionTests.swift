@@ -105,7 +105,7 @@ struct PartitionTests {
     #expect(try bench.produce(1, [1], epoch: 4).refusals == [.fencedLeaderEpoch])
     #expect(try bench.produce(2, [1], epoch: 6).refusals == [.unknownLeaderEpoch])
     #expect(try bench.produce(3, [1], epoch: 5).refusals == [])
-    #expect(throws: Refusal.self) { try bench.partition.bounds(from: .zero, leaderEpoch: LeaderEpoch(4)) }
+    #expect(throws: Refusal.self) { try bench.partition.offsets(leaderEpoch: LeaderEpoch(4)) }
   }
 
   @Test("an older assignment changes nothing")

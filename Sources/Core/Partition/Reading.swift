@@ -39,10 +39,8 @@ extension Partition {
   ///
   /// An offset between the high watermark and the log's end is valid, although there is nothing to read yet. A follower
   /// that has not reached the offset cannot tell whether it is valid.
-  public func bounds(
-    from offset: Offset, leaderEpoch: LeaderEpoch? = nil, mayFollow: Bool = false
-  ) throws(Refusal) -> ReadBounds {
-    let bounds = try offsets(leaderEpoch: leaderEpoch, mayFollow: mayFollow)
+  public func bounds(from offset: Offset, mayFollow: Bool = false) throws(Refusal) -> ReadBounds {
+    let bounds = try offsets(mayFollow: mayFollow)
     if offset > log.logEndOffset, let refusal = notLeader() { throw refusal }
     guard offset >= log.logStartOffset, offset <= log.logEndOffset else {
       throw Refusal(

@@ -43,19 +43,13 @@ extension CompressionCodec {
   }
 
   /// The supported compression levels, fastest first; nil if the codec has none.
-  public var levels: ClosedRange<Int>? {
+  private var levels: ClosedRange<Int>? {
     switch self {
     case .none, .snappy: nil
     case .gzip: 1...9
     case .lz4: 1...12
     case .zstd: -7...22
     }
-  }
-
-  /// Creates a codec from its name in configurations and messages.
-  public init?(name: String) {
-    guard let codec = Self.allCases.first(where: { $0.description == name }) else { return nil }
-    self = codec
   }
 
   func corrupt(_ detail: String) -> CompressionError { CompressionError(codec: self, reason: .corrupt(detail)) }

@@ -3,19 +3,10 @@ import CSystemd
 /// Notifies systemd, if it supervises this process. Otherwise, all functions do nothing.
 public enum ServiceManager {
   /// Reports that the service has started.
-  public static func ready(status: String = "") {
-    notify("READY=1" + (status.isEmpty ? "" : "\nSTATUS=\(oneLine(status))"))
-  }
+  public static func ready() { notify("READY=1") }
 
   /// Reports that the service is stopping.
-  public static func stopping(status: String = "") {
-    notify("STOPPING=1" + (status.isEmpty ? "" : "\nSTATUS=\(oneLine(status))"))
-  }
-
-  /// Sets the short status text shown by `systemctl status`.
-  public static func status(_ text: String) {
-    notify("STATUS=\(oneLine(text))")
-  }
+  public static func stopping() { notify("STOPPING=1") }
 
   /// Requests more time to start or stop, counted from now.
   public static func extendTimeout(by duration: Duration) {
@@ -36,9 +27,5 @@ public enum ServiceManager {
 
   private static func notify(_ state: String) {
     _ = sd_notify(0, state)
-  }
-
-  private static func oneLine(_ text: String) -> String {
-    String(text.prefix(500).map { $0.isNewline ? " " : $0 })
   }
 }

@@ -71,7 +71,7 @@ final class Checker {
         "broker \(broker) leads \(place) in epoch \(epoch) with a log that ends at \(storage.log.logEndOffset); "
           + "everything before \(end) was acknowledged before")
     }
-    compare(place, storage.batches(from: storage.log.logStartOffset, below: end, max: .max), at: broker)
+    compare(place, storage.batches(from: storage.log.logStartOffset, below: end), at: broker)
     world.cleaningChecker.led(place, in: epoch, by: broker, storage, below: end)
   }
 
@@ -201,7 +201,7 @@ final class Checker {
   /// Checks at the end of the run, after healing, that a replica holds every acknowledged record.
   func settled(_ place: TopicPartition, in epoch: LeaderEpoch, at broker: BrokerID, _ storage: SimulatedLog) {
     guard let known = committed[place] else { return }
-    compare(place, storage.batches(from: storage.log.logStartOffset, below: known.end, max: .max), at: broker)
+    compare(place, storage.batches(from: storage.log.logStartOffset, below: known.end), at: broker)
     world.cleaningChecker.led(place, in: epoch, by: broker, storage, below: known.end)
   }
 }

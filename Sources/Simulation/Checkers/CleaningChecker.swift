@@ -122,7 +122,7 @@ final class CleaningChecker {
     }
     guard past.configuration.cleanupPolicy.compacts else { return }
     var view = KeyedView()
-    for batch in storage.batches(from: start, below: end, max: .max) { view.take(batch, from: start) }
+    for batch in storage.batches(from: start, below: end) { view.take(batch, from: start) }
     check(place, view, start..<max(start, end), isStrict: true, "broker \(broker)")
   }
 

@@ -17,8 +17,6 @@ final class SimulatedLog {
   var batches: [Stored] = []
   /// Called when the log has made progress or has failed.
   var onProgress: ((LogFailure?) -> Void)?
-  /// Called when reading the log has failed.
-  var onDamage: ((LogFailure) -> Void)?
   /// Called for each batch that was given up before it was written.
   var onGivenUp: ((RecordBatchHeader) -> Void)?
   /// True once the log has been closed or deleted, and its pending work no longer matters.
@@ -100,11 +98,11 @@ final class SimulatedLog {
   /// The values of a batch's records.
   static func values(of stored: Stored) -> [[UInt8]] { records(of: stored).map { $0.value ?? [] } }
 
-  /// At most `count` batches from `offset` on that end at or before `limit`.
-  func batches(from offset: Offset, below limit: Offset, max count: Int) -> ArraySlice<Stored> {
+  /// The batches from `offset` on that end at or before `limit`.
+  func batches(from offset: Offset, below limit: Offset) -> ArraySlice<Stored> {
     let start = firstIndex(endingBehind: offset)
     var end = start
-    while end < batches.count, end - start < count, batches[end].header.nextOffset <= limit { end += 1 }
+    while end < batches.count, batches[end].header.nextOffset <= limit { end += 1 }
     return batches[start..<end]
   }
 
@@ -330,7 +328,6 @@ final class SimulatedLog {
     whenIdle = []
     onProgress = nil
     onGivenUp = nil
-    onDamage = nil
   }
 
   /// Handles the death of the process: only the first of the pending effects may have reached the disk.

@@ -55,7 +55,6 @@ final class BrokerReplica {
     lastHeard = world.now
     comparedTo = storage.log.logStartOffset
     storage.onGivenUp = { [unowned self] in self.world.checker.gaveUp(self.place, $0) }
-    storage.onDamage = { [unowned self] in found($0) }
     storage.onProgress = { [unowned self] in logProgressed($0) }
   }
 
@@ -326,7 +325,7 @@ final class BrokerReplica {
   private func watermarkMoved(to offset: Offset) {
     let epoch = partition.leaderEpoch
     world.checker.watermark(
-      place, offset, leaderEpoch: epoch, at: broker.id, storage.batches(from: comparedTo, below: offset, max: .max))
+      place, offset, leaderEpoch: epoch, at: broker.id, storage.batches(from: comparedTo, below: offset))
     comparedTo = max(comparedTo, offset)
   }
 }

@@ -58,9 +58,6 @@ public struct LogCleaner<Storage: CompactionStorage> {
   /// The totals so far.
   public var progress: CleanedPass { pass }
 
-  /// The size of the key map.
-  public var keyBytes: Int { keys.sizeInBytes }
-
   /// Performs the next step. Throws `damaged` if a segment is corrupt.
   public mutating func step() throws(LogFailure) -> Step {
     // Move the phase's contents instead of copying them, as they include large buffers.

@@ -2,14 +2,8 @@ internal import NewswireClient
 
 /// Describes how far replicas have been compacted.
 enum CompactionWords {
-  /// One sentence for each replica, or a single one if they are all the same.
   static func text(_ replicas: [Int32: LogDescription]) -> String {
-    let words = replicas.sorted { $0.key < $1.key }.compactMap { broker, log in
-      log.compaction.map { (broker, text($0)) }
-    }
-    guard let first = words.first else { return "-" }
-    if words.allSatisfy({ $0.1 == first.1 }) { return first.1 }
-    return words.map { "broker \($0.0): \($0.1)" }.joined(separator: "; ")
+    byBroker(replicas.compactMapValues { $0.compaction.map(text) })
   }
 
   static func text(_ compaction: LogCompaction) -> String {

@@ -4,12 +4,8 @@ internal import Runtime
 
 /// Describes when replicas were last scrubbed.
 enum ScrubWords {
-  /// One sentence for each replica, or a single one if they are all the same.
   static func text(_ replicas: [Int32: LogDescription], now: Int64 = wallClock().rawValue) -> String {
-    let words = replicas.sorted { $0.key < $1.key }.map { ($0.key, text($0.value, now: now)) }
-    guard let first = words.first else { return "-" }
-    if words.allSatisfy({ $0.1 == first.1 }) { return first.1 }
-    return words.map { "broker \($0.0): \($0.1)" }.joined(separator: "; ")
+    byBroker(replicas.mapValues { text($0, now: now) })
   }
 
   private static func text(_ log: LogDescription, now: Int64) -> String {

@@ -32,15 +32,14 @@ public final class Gauge: Sendable {
 
 /// One series of a histogram. Thread-safe; costs two atomic additions per value.
 public final class Histogram: @unchecked Sendable {
+  /// In nanoseconds.
   let bounds: [Int64]
-  let unit: Double
   /// The non-cumulative count for each bucket, including one above the last bound.
   private let counts: UnsafeMutablePointer<Atomic<Int>>
   private let total = Atomic<Int>(0)
 
-  init(bounds: [Int64], unit: Double) {
+  init(bounds: [Int64]) {
     self.bounds = bounds
-    self.unit = unit
     counts = .allocate(capacity: bounds.count + 1)
     for index in 0...bounds.count { (counts + index).initialize(to: Atomic(0)) }
   }
@@ -50,8 +49,9 @@ public final class Histogram: @unchecked Sendable {
     counts.deallocate()
   }
 
-  /// Adds a value.
-  public func observe(_ value: Int64) {
+  /// Adds a duration.
+  public func observe(_ duration: Duration) {
+    let value = duration.nanoseconds
     var low = 0
     var high = bounds.count
     while low < high {
@@ -62,12 +62,7 @@ public final class Histogram: @unchecked Sendable {
     total.wrappingAdd(Int(value), ordering: .relaxed)
   }
 
-  /// Adds a duration, in a histogram of durations.
-  public func observe(_ duration: Duration) {
-    observe(duration.nanoseconds)
-  }
-
-  /// The cumulative count for each bucket, and the sum of all values.
+  /// The cumulative count for each bucket, and the sum of all durations in nanoseconds.
   var snapshot: (cumulative: [Int], sum: Int) {
     var running = 0
     let cumulative = (0...bounds.count).map { index in

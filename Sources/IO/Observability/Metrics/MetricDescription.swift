@@ -37,29 +37,18 @@ public struct GaugeDescription: Sendable {
   }
 }
 
-/// Describes a metric that counts values in buckets, such as the duration of calls.
+/// Describes a metric that counts durations in buckets, and exposes them in seconds.
 public struct HistogramDescription: Sendable {
   let base: MetricDescription
+  /// In nanoseconds.
   let bounds: [Int64]
-  /// The divisor applied to values when they are exposed.
-  let unit: Double
 
-  /// Creates a description for integers. `bounds` are inclusive and must be ascending.
-  public init(_ name: String, _ help: String, bounds: [Int64], labels: [String] = []) {
-    self.init(name, help, bounds: bounds, unit: 1, labels: labels)
-  }
-
-  /// Creates a description for durations, exposed in seconds. The name must end in `_seconds`.
+  /// Creates a description. The name must end in `_seconds`. `bounds` are inclusive and must be ascending.
   public init(_ name: String, _ help: String, bounds: [Duration] = Self.latencies, labels: [String] = []) {
     precondition(name.hasSuffix("_seconds"), "a histogram of durations ends in _seconds, unlike \(name)")
-    self.init(name, help, bounds: bounds.map(\.nanoseconds), unit: 1e9, labels: labels)
-  }
-
-  private init(_ name: String, _ help: String, bounds: [Int64], unit: Double, labels: [String]) {
     precondition(zip(bounds, bounds.dropFirst()).allSatisfy { $0 < $1 }, "the bounds of \(name) do not rise")
     base = MetricDescription(name, help, labels: labels)
-    self.bounds = bounds
-    self.unit = unit
+    self.bounds = bounds.map(\.nanoseconds)
   }
 
   /// Bounds from 50 microseconds to 10 seconds, suitable for latencies.

@@ -68,11 +68,11 @@ struct MetricFamily {
   private func append(_ text: inout String, _ labels: [String], _ histogram: Histogram) {
     let (cumulative, sum) = histogram.snapshot
     for (bound, count) in zip(histogram.bounds, cumulative) {
-      append(&text, "_bucket", labels + ["le=\"\(number(Double(bound) / histogram.unit))\""], "\(count)")
+      append(&text, "_bucket", labels + ["le=\"\(number(Double(bound) / 1e9))\""], "\(count)")
     }
     let count = "\(cumulative[histogram.bounds.count])"
     append(&text, "_bucket", labels + ["le=\"+Inf\""], count)
-    append(&text, "_sum", labels, number(Double(sum) / histogram.unit))
+    append(&text, "_sum", labels, number(Double(sum) / 1e9))
     append(&text, "_count", labels, count)
   }
 }

@@ -33,7 +33,7 @@ public final class Metrics: Sendable {
     register(description.base, kind: "histogram", labelValues) {
       if case .histogram(let histogram) = $0 { histogram } else { nil }
     } make: {
-      .histogram(Histogram(bounds: description.bounds, unit: description.unit))
+      .histogram(Histogram(bounds: description.bounds))
     }
   }
 

@@ -179,18 +179,14 @@ final class HTTP2Session {
 
   // MARK: The connection
 
-  /// Client: opens a stream. `endOfStream` is true if the request has no body. Nil if the connection accepts no more
-  /// streams.
-  func openStream(
-    _ headers: HeaderBlock, endOfStream: Bool = false, handler: any HTTP2StreamHandler
-  ) -> HTTP2Stream? {
+  /// Client: opens a stream. Nil if the connection accepts no more.
+  func openStream(_ headers: HeaderBlock, handler: any HTTP2StreamHandler) -> HTTP2Stream? {
     guard delegate != nil, !isTerminated, !isDraining, nghttp2_session_check_request_allowed(nghttp2) != 0 else {
       return nil
     }
     let stream = takeStream()
     let opaque = Unmanaged.passUnretained(stream).toOpaque()
     let id = headers.withNameValues { fields, count in
-      guard !endOfStream else { return nghttp2_submit_request(nghttp2, nil, fields, count, nil, opaque) }
       var provider = dataProvider(opaque)
       return nghttp2_submit_request(nghttp2, nil, fields, count, &provider, opaque)
     }

@@ -6,8 +6,6 @@ struct LoopBIO {
   /// Valid only during a call of `received`.
   var input: UnsafeRawPointer?
   var inputCount = 0
-  /// True if output did not fit into the loop's buffer, so that the connection must be closed.
-  var hasOverflowed = false
   unowned(unsafe) let buffers: LoopBuffers
 
   /// Creates a BIO that uses `state`, which must outlive it.
@@ -52,10 +50,6 @@ struct LoopBIO {
   private static func write(_ bio: OpaquePointer, _ source: UnsafeRawPointer, _ count: Int) -> Int32 {
     let state = state(bio)
     shims_bio_clear_retry(bio)
-    guard state.pointee.buffers.append(source, count) else {
-      state.pointee.hasOverflowed = true
-      return -1
-    }
-    return Int32(count)
+    return state.pointee.buffers.append(source, count) ? Int32(count) : -1
   }
 }
