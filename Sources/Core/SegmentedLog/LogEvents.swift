@@ -21,8 +21,6 @@ extension SegmentedLog {
       if checkpoint.end.offset >= syncedEnd.offset { syncedEnd = checkpoint.end }
       unwrittenCut = nil
       if checkpoint.number == checkpointsCount {
-        // After closing, the folder may soon hold another log, so the next start removes the leftovers instead.
-        if isRemovalPutOff, state.isLasting { effects.append(.removeSegments(unremoved)) }
         isRemovalPutOff = false
         unremoved = []
       }
@@ -47,11 +45,10 @@ extension SegmentedLog {
       let place = LogPosition(offset: first.base, segment: first.id, position: 0)
       unwrittenCut = UnwrittenCut(
         point: CutPoint(place: place, newest: nil, offsetIndexBytes: 0, timeIndexBytes: 0), isNewSegment: true,
-        dropped: unremoved + (unwrittenCut?.dropped ?? []).filter { $0 != first.id },
         isRestart: unwrittenCut?.isRestart ?? false)
     }
     if let unwrittenCut {
-      // The manifest on disk still names the dropped segments, so they must not be removed before it is replaced.
+      dropSegments(behind: unwrittenCut.point)
       cut(to: unwrittenCut.point)
       state = .stalled(failure)
       return
@@ -72,7 +69,7 @@ extension SegmentedLog {
   public mutating func mend(into effects: inout [LogEffect]) {
     removeWhatWasPutOff(into: &effects)
     guard case .stalled = state, let unwrittenCut else { return }
-    if isRemovalPutOff || !unwrittenCut.dropped.isEmpty { effects.append(.giveReserve) }
+    if !unremoved.isEmpty { effects.append(.giveReserve) }
     writeCut(unwrittenCut, into: &effects)
   }
 
@@ -84,8 +81,13 @@ extension SegmentedLog {
       effects.append(.sync(through: cut.point.place, indexes: true))
     }
     replaceManifest(isClean: false, into: &effects)
-    if !cut.dropped.isEmpty { effects.append(.removeSegments(cut.dropped)) }
     if !cut.isNewSegment { appendCuts(into: &effects) }
+  }
+
+  /// Notes the segments that a cut at `point` takes away. The manifest on disk still names them, so their files stay until
+  /// it has been replaced.
+  mutating func dropSegments(behind point: CutPoint) {
+    unremoved += segments.filter { $0.base > point.place.segment.base }.map(\.id)
   }
 
   /// Discards everything from `point` on. The outcomes of effects requested earlier no longer count.
@@ -137,8 +139,6 @@ struct UnwrittenCut: Hashable, Sendable {
   let point: CutPoint
   /// True if the log restarts in a segment that does not exist yet.
   let isNewSegment: Bool
-  /// The segments that the cut removed from the log.
-  let dropped: [SegmentID]
   /// True if nothing of the old log remains. Until the manifest is replaced, opening the folder finds the old log.
   let isRestart: Bool
 }

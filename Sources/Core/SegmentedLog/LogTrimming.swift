@@ -96,11 +96,11 @@ extension SegmentedLog {
   public mutating func truncate(to point: CutPoint, into effects: inout [LogEffect]) {
     precondition(state == .open && point.place.offset <= end.offset, "a log cannot be cut behind its end")
     guard point.place.offset < end.offset else { return }
-    let dropped = segments.filter { $0.base > point.place.segment.base }.map(\.id)
+    dropSegments(behind: point)
     cut(to: point)
     logStartOffset = min(logStartOffset, end.offset)
     let isRestart = unwrittenCut?.isRestart ?? false
-    begin(UnwrittenCut(point: point, isNewSegment: false, dropped: dropped, isRestart: isRestart), into: &effects)
+    begin(UnwrittenCut(point: point, isNewSegment: false, isRestart: isRestart), into: &effects)
   }
 
   private mutating func begin(_ cut: UnwrittenCut, into effects: inout [LogEffect]) {
@@ -122,9 +122,9 @@ extension SegmentedLog {
     // mistaken for the start of the new log.
     let known = segments.first { $0.base == offset }
     let reused = known?.sizeInBytes == 0 ? known?.id : nil
-    let id = reused ?? cleaned.unusedID(offset, isTaken: known != nil, behind: plannedCleaning)
-    let dropped = segments.map(\.id).filter { $0 != id }
-    unremoved.removeAll { $0 == id }
+    unremoved += segments.map(\.id).filter { $0 != reused }
+    let isTaken = unremoved.contains { $0.base == offset }
+    let id = reused ?? cleaned.unusedID(offset, isTaken: isTaken, behind: plannedCleaning)
     segments = [
       Segment(
         id: id, sizeInBytes: 0, offsetIndexBytes: 0, timeIndexBytes: 0, createdAt: now, newest: nil,
@@ -144,7 +144,6 @@ extension SegmentedLog {
       number: checkpoint.number, end: end, isClean: false, logStartOffset: offset, offsetIndexBytes: 0,
       timeIndexBytes: 0,
       checksums: SegmentChecksums())
-    begin(
-      UnwrittenCut(point: point, isNewSegment: reused == nil, dropped: dropped, isRestart: true), into: &effects)
+    begin(UnwrittenCut(point: point, isNewSegment: reused == nil, isRestart: true), into: &effects)
   }
 }

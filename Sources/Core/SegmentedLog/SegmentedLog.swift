@@ -104,7 +104,7 @@ public struct SegmentedLog: Sendable {
   /// True while the disk may hold more of the last segment than is visible: a previous process may have truncated it,
   /// and then had a failed sync.
   var mayHaveRemains = false
-  /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed once one has been written.
+  /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed behind the next one.
   var isRemovalPutOff = false
   /// True from `shedIndexEntries` until `effectsEnded`, as no event tells when the entries are written.
   public private(set) var isSheddingEntries = false
@@ -297,7 +297,7 @@ public struct SegmentedLog: Sendable {
         checksums: SegmentChecksums()))
     end = LogPosition(offset: end.offset, segment: SegmentID(end.offset), position: 0)
     index = IndexBuilder(base: end.offset, intervalBytes: configuration.indexIntervalBytes)
-    // A log that has restarted further back comes to names that it has had before.
+    // A log that has been cut comes to names that it has had before.
     unremoved.removeAll { [end] in $0 == end.segment }
     effects.append(.createSegment(end.segment))
     replaceManifest(isClean: false, into: &effects)
@@ -343,6 +343,11 @@ public struct SegmentedLog: Sendable {
   mutating func replaceManifest(isClean: Bool, into effects: inout [LogEffect]) {
     checkpointRequested = end
     effects.append(manifestEffect(isClean: isClean))
+    // Directly behind the manifest, no write that fails can come between. After closing, the folder may soon hold another
+    // log, so the next start removes the leftovers instead.
+    if isRemovalPutOff || unwrittenCut != nil, !unremoved.isEmpty, !isClean {
+      effects.append(.removeSegments(unremoved))
+    }
   }
 
   mutating func manifestEffect(isClean: Bool) -> LogEffect {
