@@ -74,11 +74,20 @@ simulate: build ## run clusters in simulation, with faults (RUNS=N, SEED=N, MINU
 # Python has its tests beside the things that they test; pytest finds them by folder.
 PYTEST = "$$(Tests/python-environment)" -m pytest -p no:cacheprovider --quiet -rs
 
-# These start clusters of their own and wait much of the time, so two files run at once for each core.
+# These start clusters of their own and wait much of the time, so several files run at once.
+SIDE_BY_SIDE := --dist loadfile --no-loadscope-reorder \
+	$(addprefix Tests/,Crashes Torture Allocations Deploy CommandLine EndToEnd PowerFailure Interop)
+
 .PHONY: test-programs
-test-programs: build
-	$(PYTEST) --numprocesses $$((2 * $$(nproc))) --dist loadfile --no-loadscope-reorder \
-	  $(addprefix Tests/,Crashes Torture Allocations Deploy CommandLine EndToEnd PowerFailure Interop)
+test-programs: test-untimed test-timed
+
+.PHONY: test-untimed
+test-untimed: build
+	$(PYTEST) --numprocesses 4 -m 'not timed' $(SIDE_BY_SIDE)
+
+.PHONY: test-timed
+test-timed: build
+	$(PYTEST) --numprocesses 2 -m timed $(SIDE_BY_SIDE)
 
 .PHONY: test-power-failure
 test-power-failure: build

@@ -10,6 +10,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 os.environ.setdefault("NEWSWIRE_LOOPS", "2")
 
 
+def pytest_configure(config):
+    config.addinivalue_line("markers", "timed: depends on what happens within a second or two, so few others run beside it")
+
+
 def pytest_make_parametrize_id(val):
     """Names long bytes by their number: they may be random, or megabytes."""
     return f"{len(val)} bytes" if isinstance(val, bytes) and len(val) > 16 else None

@@ -176,7 +176,7 @@ extension NewswireError {
   /// Converts a node's refusal, which carries a reason from the catalogue.
   init(_ refusal: Refusal) {
     self.init(
-      Reason(rawValue: refusal.reason.rawValue), refusal.message, isRetriable: refusal.reason.entry.isRetriable,
+      Reason(rawValue: refusal.reason.rawValue), refusal.message, isRetriable: refusal.entry.isRetriable,
       metadata: refusal.metadata)
   }
 }

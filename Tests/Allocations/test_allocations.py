@@ -15,7 +15,10 @@ from Harness.stubs import broker
 SOURCE = Path(__file__).resolve().parent / "counting.c"
 FEW = 10_000
 
-pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
+pytestmark = [
+    pytest.mark.timed,
+    pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory"),
+]
 
 
 class Counted(Cluster):

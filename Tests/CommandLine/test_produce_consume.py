@@ -14,6 +14,8 @@ import pytest
 
 from Harness.cluster import until
 
+pytestmark = pytest.mark.timed
+
 
 def everything(newswire, topic, *more):
     status, output, complaint = newswire("consume", topic, "--until-end", *more)

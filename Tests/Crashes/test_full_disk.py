@@ -15,6 +15,8 @@ from Harness import stubs
 from Harness.cluster import Cluster, until
 from Harness.stubs import broker, coordinator, metadata, types
 
+pytestmark = pytest.mark.timed
+
 
 class SmallDisk:
     """A file system for one folder, containing ballast that can be deleted to free space."""

@@ -3,6 +3,7 @@ import os
 import random
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -22,6 +23,11 @@ def own_mounts():
     if libc.unshare(NEW_MOUNT_NAMESPACE) != 0:
         pytest.skip(f"a mount namespace is not allowed here: {os.strerror(ctypes.get_errno())}")
     subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+    # Copies of what other tests have mounted would keep their devices busy.
+    mounted = [line.split()[1] for line in Path("/proc/thread-self/mounts").read_text().splitlines()]
+    for path in reversed(mounted):
+        if path.startswith(f"{ROOT}/.build/"):
+            subprocess.run(["umount", "--lazy", path], check=False)
 
 
 @pytest.fixture(scope="session")
@@ -34,7 +40,7 @@ def package(tmp_path_factory):
     return ROOT / ".build/newswire.tar.gz"
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def machines(tmp_path_factory, package, own_mounts):
     """The three machines and the desk of the operator's guide, installed as it describes."""
     net = f"127.{random.randrange(64, 192)}.{random.randrange(256)}"

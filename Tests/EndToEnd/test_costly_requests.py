@@ -22,6 +22,8 @@ from Harness.stubs import broker, coordinator, groups, metadata, types
 
 WIDE = 2000
 
+pytestmark = pytest.mark.timed
+
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):

@@ -15,6 +15,8 @@ from Harness import kafka, stubs
 from Harness.cluster import Cluster, until
 from Harness.stubs import broker, groups, types
 
+pytestmark = pytest.mark.timed
+
 
 class Member:
     """A group member implemented from the .proto files: its heartbeats report the partitions it owns, and it gives
@@ -125,22 +127,35 @@ def test_at_no_moment_two_members_own_a_partition(cluster, topic, name):
     assert sorted(len(m.owned) for m in members) == [1, 1, 2, 2]
 
 
-def test_a_heartbeat_that_waits_is_answered_when_something_changes(cluster, topic, name):
-    first = Member(cluster, name, topic)
-    settle([first], 6)
-    started = time.monotonic()
+@pytest.fixture(scope="module")
+def patient(tmp_path_factory):
+    """A cluster that holds heartbeats for 15 s, with a topic "held" of six partitions."""
+    settings = {"NEWSWIRE_GROUPS_SESSION_TIMEOUT": "60s", "NEWSWIRE_GROUPS_HEARTBEAT": "15s"}
+    with Cluster(tmp_path_factory.mktemp("patient"), environment=settings) as running:
+        running.create_topic("held", 6)
+        yield running
+
+
+def held_heartbeat(member):
+    """Lets a member get all partitions, and returns the future of a heartbeat that is being held."""
+    settle([member], 6)
     request = groups.HeartbeatRequest(
-        group=name,
-        member_id=first.id,
-        member_epoch=first.epoch,
-        owned=[types.TopicPartitions(topic=topic, partitions=first.owned)],
-        wait=Duration(seconds=4),
+        group=member.group,
+        member_id=member.id,
+        member_epoch=member.epoch,
+        owned=[types.TopicPartitions(topic=member.topic, partitions=member.owned)],
+        wait=Duration(seconds=15),
     )
-    held = first.calls.Heartbeat.future(request, timeout=20)
-    Member(cluster, name, topic).beat()
-    answer = held.result()
-    assert time.monotonic() - started < 3
-    assert len(answer.assignment[0].partitions) == 3
+    held = member.calls.Heartbeat.future(request, timeout=30)
+    time.sleep(1)
+    assert not held.done()
+    return held
+
+
+def test_a_heartbeat_that_waits_is_answered_when_something_changes(patient, name):
+    held = held_heartbeat(Member(patient, name, "held"))
+    Member(patient, name, "held").beat()
+    assert len(held.result(timeout=5).assignment[0].partitions) == 3
 
 
 def test_what_was_committed_is_remembered_with_its_metadata(cluster, topic, name):
@@ -376,6 +391,7 @@ def test_groups_are_listed_by_pages_by_state_and_by_prefix(cluster, topic, name)
     stable, empty = groups.GROUP_STATE_STABLE, groups.GROUP_STATE_EMPTY
     assert listed() == [(f"{name}/{n}", stable, 1) for n in range(5)] + [(f"{name}/5", empty, 0)]
     assert [group for group, _, _ in listed(states=[empty])] == [f"{name}/5"]
+    assert listed(states=[groups.GROUP_STATE_UNSPECIFIED, empty]) == listed()
 
 
 def test_a_record_from_before_all_time_does_no_harm_to_the_lag(cluster, topic, name):
@@ -448,18 +464,9 @@ def test_offsets_that_cannot_be_are_refused_one_by_one(cluster, topic, name):
     assert committed(cluster, name) == {0: 1}
 
 
-def test_a_newer_heartbeat_takes_the_place_of_one_that_is_held(cluster, topic, name):
-    member = Member(cluster, name, topic)
-    settle([member], 6)
-    request = groups.HeartbeatRequest(
-        group=name,
-        member_id=member.id,
-        member_epoch=member.epoch,
-        owned=[types.TopicPartitions(topic=topic, partitions=member.owned)],
-        wait=Duration(seconds=2),
-    )
-    held = member.calls.Heartbeat.future(request, timeout=20)
-    time.sleep(0.2)
+def test_a_newer_heartbeat_takes_the_place_of_one_that_is_held(patient, name):
+    member = Member(patient, name, "held")
+    held = held_heartbeat(member)
     member.beat()
     with pytest.raises(grpc.RpcError) as caught:
         held.result()

@@ -18,6 +18,8 @@ from Harness.records import produce_lines
 
 BROKERS = 4
 
+pytestmark = pytest.mark.timed
+
 
 @pytest.fixture(scope="module")
 def brokers(tmp_path_factory):

@@ -381,6 +381,12 @@ def test_several_partitions_are_read_in_one_stream_up_to_the_end(cluster, name):
     assert all(a.topic == name and len(a.topic_id) == 16 for a in answers)
 
 
+def test_a_call_for_two_partitions_reports_errors_by_partition_even_if_only_one_exists(cluster, topic):
+    places = [broker.ConsumePartition(topic=topic, partition=number, offset=5) for number in (0, 1)]
+    answers = cluster.broker().Consume(broker.ConsumeRequest(partitions=places), timeout=10)
+    assert {a.partition: a.error.reason for a in answers} == {0: "OFFSET_OUT_OF_RANGE", 1: "PARTITION_OUT_OF_RANGE"}
+
+
 def test_a_topic_is_named_by_its_id_as_well_and_never_by_a_wrong_pair(cluster, name, refused):
     made = cluster.create_topic(name)
     request = broker.ProduceRequest(topic_id=made.topic_id, partition=0, records=[record(b"v")])

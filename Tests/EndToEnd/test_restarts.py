@@ -10,6 +10,7 @@ import uuid
 import grpc
 import pytest
 
+from Harness import stubs
 from Harness.cluster import Cluster, suspend, until
 from Harness.stubs import broker, coordinator, groups, metadata, types
 from Interop import protos
@@ -141,6 +142,12 @@ def test_records_flow_while_the_coordinator_is_away_and_its_topics_are_there_aga
     writer = threading.Thread(target=write)
     writer.start()
     try:
+        # Its restart is too quick to show much.
+        suspend(cluster.pid("coordinator-1"))
+        try:
+            until("records flow", lambda count=len(flowing): len(flowing) > count + 10)
+        finally:
+            os.kill(cluster.pid("coordinator-1"), signal.SIGCONT)
         cluster.restart("coordinator-1", how)
         after = again(cluster.metadata().DescribeTopics, request).topics[0]
     finally:
@@ -152,6 +159,20 @@ def test_records_flow_while_the_coordinator_is_away_and_its_topics_are_there_aga
     made = again(cluster.coordinator().CreateTopics, coordinator.CreateTopicsRequest(topics=[new]))
     assert not made.topics[0].HasField("error")
     assert produce(cluster, new.name, b"v").base_offset == 0
+
+
+def test_a_node_that_has_reached_no_coordinator_sends_its_watchers_away(cluster):
+    def is_sent_away():
+        with pytest.raises(grpc.RpcError) as caught:
+            next(cluster.metadata("group-coordinator").WatchTopics(metadata.WatchTopicsRequest(), timeout=5))
+        return stubs.reason(caught.value) == "COORDINATOR_NOT_AVAILABLE"
+
+    suspend(cluster.pid("coordinator-1"))
+    try:
+        cluster.restart("group-coordinator-1")
+        until("a refusal", is_sent_away)
+    finally:
+        os.kill(cluster.pid("coordinator-1"), signal.SIGCONT)
 
 
 def test_whoever_watches_hears_that_a_node_stops(cluster):

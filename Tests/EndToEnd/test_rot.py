@@ -41,13 +41,12 @@ def state(cluster):
 
 def write(cluster, count):
     """Writes acknowledged records of different sizes and unique content."""
-    for start in range(0, count, 100):
+    for _ in range(0, count, 100):
         values = [f"{len(cluster.written) + n}:".encode() + os.urandom(random.randrange(2000)) for n in range(100)]
         # Uses sequence numbers, so that a write whose answer was lost can be repeated.
         request = cluster.producer.next(*values, acks=broker.ACKS_ALL)
         until("a write", lambda request=request: wrote(cluster, request))
         cluster.written += values
-        assert start < count
 
 
 def wrote(cluster, request):

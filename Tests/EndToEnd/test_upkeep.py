@@ -20,6 +20,8 @@ SETTINGS = {
     "NEWSWIRE_BALANCE_ENABLED": "false",
 }
 
+pytestmark = pytest.mark.timed
+
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):

@@ -89,11 +89,14 @@ struct ReconciliationTests {
     #expect(try first.beat(&harness).epoch != nil)
   }
 
-  @Test("a member that does not give up partitions in time is thrown out")
-  func rebalanceTimeout() throws {
+  @Test("a member that does not give up partitions in time is thrown out", arguments: [nil, Duration.zero])
+  func rebalanceTimeout(unset: Duration?) throws {
     var harness = try Harness()
     var stubborn = Client("a")
-    try stubborn.beat(&harness)
+    var joining = try stubborn.heartbeat()
+    joining.rebalanceTimeout = unset
+    guard case .heartbeat(let reply) = try harness.ask(.heartbeat(joining)) else { throw UnexpectedReply() }
+    stubborn.take(reply)
     var second = Client("b")
     try second.beat(&harness)
     let told = try stubborn.heartbeat()

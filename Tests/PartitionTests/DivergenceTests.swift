@@ -24,6 +24,12 @@ struct DivergenceTests {
     #expect(try verdict(leader: 1, epoch: epoch, offset: end + 1)?.metadata["end_offset"] == "\(end)")
   }
 
+  @Test("it is not told to try again")
+  func isFinal() throws {
+    #expect(try verdict(leader: 1, epoch: 3, offset: 7)?.entry.isRetriable == false)
+    #expect(try verdict(leader: 1, epoch: 10, offset: 7)?.entry.isRetriable == true)
+  }
+
   @Test("a follower serves it only if there is no doubt")
   func follower() throws {
     #expect(try verdict(leader: 2, epoch: 3, offset: 6) == nil)

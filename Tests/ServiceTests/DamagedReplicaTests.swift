@@ -138,9 +138,8 @@ extension BrokerReplicationTests {
     return texts
   }
 
-  @Test(
-    "rot in memory that no broker has looked at is not read: the reader asks anew, another broker leads, all is mended")
-  func rottedInMemory() async throws {
+  @Test("a batch that has rotted is not sent: another broker leads, the reader goes on there, and all is mended")
+  func rottedBatch() async throws {
     try await LocalCluster.with(.init(brokers: 3)) { cluster in
       try await cluster.createTopic("t", partitions: 1)
       try await produce(cluster, 0, 0..<200)

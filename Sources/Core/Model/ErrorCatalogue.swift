@@ -171,12 +171,22 @@ public struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// Decodes a refusal that was sent with the catalogue's advice behind its message.
   public init(received message: String, _ reason: ErrorReason, metadata: [String: String], field: String?) {
-    let advice = ": \(reason.entry.advice)"
+    let advice = ": \(Self.entry(of: reason, metadata).advice)"
     self.init(
       reason, message.hasSuffix(advice) ? String(message.dropLast(advice.count)) : message, metadata: metadata,
       field: field)
   }
 
+  /// What the caller needs to know about this refusal.
+  public var entry: ErrorReason.Entry { Self.entry(of: reason, metadata) }
+
+  private static func entry(of reason: ErrorReason, _ metadata: [String: String]) -> ErrorReason.Entry {
+    // A reader whose log has diverged would get the same answer for ever.
+    guard reason == .fencedLeaderEpoch, metadata["end_offset"] != nil else { return reason.entry }
+    return .init(
+      code: reason.entry.code, isRetriable: false, advice: "the records read since then are lost; continue from there")
+  }
+
   /// The message, reason and advice on one line.
-  public var description: String { "\(message) (\(reason.rawValue)): \(reason.entry.advice)" }
+  public var description: String { "\(message) (\(reason.rawValue)): \(entry.advice)" }
 }

@@ -46,6 +46,21 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  /// Byte 70 is in a record; byte 7 in the offset, which the batch's checksum does not cover.
+  @Test("a batch that arrives damaged is asked for again, and the broker is to verify it", arguments: [70, 7])
+  func damaged(byte: Int) async throws {
+    let (cluster, client) = try await filled(100)
+    cluster.state.withLock { $0.flippedBytes = [byte] }
+    var seen: [String] = []
+    for try await record in client.consumer().records("t", untilEnd: true) {
+      seen.append("\(record.offset): \(record.text ?? "")")
+    }
+    #expect(seen == (0..<100).map { "\($0): value \($0)" })
+    #expect(cluster.state.withLock { $0.consumeChecked } == 1)
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("partitions that a topic gets while it is read are read as well, from their beginning")
   func newPartitions() async throws {
     let (cluster, client) = try await filled(1)

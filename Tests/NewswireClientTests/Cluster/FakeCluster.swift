@@ -56,6 +56,10 @@ final class FakeCluster: Sendable {
     var inFlight: [String: Int] = [:]
     var inFlightMost = 0
     var consumeOpened = 0
+    /// How many of those asked for batches to be verified anew.
+    var consumeChecked = 0
+    /// Where a bit is flipped in the next batches that are sent, one each.
+    var flippedBytes: [Int] = []
   }
 
   let state = Mutex(State())

@@ -151,7 +151,10 @@ extension FakeCluster {
     _ context: CallContext, at id: Int32
   ) async throws {
     var positions = request.partitions.map { start($0) }
-    state.withLock { $0.consumeOpened += 1 }
+    state.withLock {
+      $0.consumeOpened += 1
+      if request.checked { $0.consumeChecked += 1 }
+    }
     var open = Set(positions.indices)
     var told: Set<Int> = []
     while !open.isEmpty, !Task.isCancelled {
@@ -170,7 +173,7 @@ extension FakeCluster {
           answer.highWatermark = log.end
           answer.logStartOffset = log.start
           answer.nextOffset = batch?.end ?? log.end
-          answer.batches = batch.map { .bytes(ByteSlice($0.bytes)) } ?? .none
+          answer.batches = batch.map { .bytes(ByteSlice(spoiled($0.bytes))) } ?? .none
           answer.end = request.untilEnd && answer.nextOffset == log.end
           if batch == nil, !answer.end, !told.insert(index).inserted { continue }
           positions[index] = answer.nextOffset
@@ -186,8 +189,14 @@ extension FakeCluster {
     }
   }
 
+  private func spoiled(_ batch: [UInt8]) -> [UInt8] {
+    var batch = batch
+    if let position = state.withLock({ $0.flippedBytes.popLast() }) { batch[position] ^= 4 }
+    return batch
+  }
+
   func detail(_ refusal: Refusal) -> NewswireV1.ErrorDetail {
-    let entry = refusal.reason.entry
+    let entry = refusal.entry
     return .init(
       code: Int32(entry.code.rawValue), reason: refusal.reason.rawValue, message: "\(refusal.message): \(entry.advice)",
       retriable: entry.isRetriable, metadata: refusal.metadata)

@@ -83,7 +83,7 @@ extension ActiveShard {
   }
 
   private func metadata(of heartbeat: GroupHeartbeat, _ subscription: [TopicName]) -> MemberMetadata {
-    let timeout = heartbeat.rebalanceTimeout ?? policy.defaultRebalanceTimeout
+    let timeout = heartbeat.rebalanceTimeout.flatMap { $0 > .zero ? $0 : nil } ?? policy.defaultRebalanceTimeout
     return MemberMetadata(
       instanceID: heartbeat.instanceID, rack: heartbeat.rack, clientName: heartbeat.clientName,
       clientAddress: heartbeat.clientAddress, subscription: Set(subscription).sorted(), assignor: heartbeat.assignor,

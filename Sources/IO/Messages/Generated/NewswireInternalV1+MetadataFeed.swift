@@ -49,9 +49,9 @@ extension NewswireInternalV1 {
     /// The records, in order. Each is `type u16, version u16` (big-endian), followed by one of the messages of
     /// metadata_records.proto.
     public var records: [[UInt8]] = []
-    /// The first offset that is not committed yet, as known to this coordinator. Also sent without records.
+    /// The first offset that is not committed yet, as known to this coordinator.
     public var committedOffset: Int64 = 0
-    /// The term of the active coordinator.
+    /// The term of the active coordinator; 0 while a cluster has only one.
     public var term: Int64 = 0
     /// The active coordinator's id.
     ///

@@ -97,7 +97,7 @@ extension NewswireInternalV1 {
     public var highWatermark: Int64 = 0
     /// The start of the leader's log.
     public var logStartOffset: Int64 = 0
-    /// The end of the leader's log, exclusive.
+    /// The end of the leader's log, exclusive; 0 in an answer to a position. Followers do not need it.
     public var logEndOffset: Int64 = 0
     /// The end of the diverging epoch in the leader's log. The follower truncates its log to this offset or below, then
     /// reports its new position.

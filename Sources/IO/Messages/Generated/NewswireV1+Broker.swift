@@ -47,7 +47,7 @@ extension NewswireV1 {
     public var producerID: Int64 = 0
     /// The producer's epoch, from AllocateProducer. Increase it by one to start a new epoch, up to 32,767.
     public var producerEpoch: Int32 = 0
-    /// The sequence number of the request's first record. Counts the producer's records in this partition, from 0.
+    /// The first record's sequence number. Counts the producer's records in this partition, from 0, modulo 2^31.
     public var baseSequence: Int32 = 0
 
     /// The message with every field at its default.
@@ -293,7 +293,7 @@ extension NewswireV1 {
     /// Where to start. Default: the beginning.
     public var start: OneOfStart? = nil
     /// The leader epoch of the record before `offset`, as read by the client. If the log has diverged since, the call
-    /// fails with FENCED_LEADER_EPOCH and an `end_offset` that says where this epoch ended.
+    /// fails for good with FENCED_LEADER_EPOCH, and an `end_offset` from which on the records it has read are lost.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
@@ -453,7 +453,7 @@ extension NewswireV1 {
     /// The maximum size of this partition's records in the response, in bytes. Default: the request's `max_bytes`.
     /// If the partition has more than fits, the fetch may return before it has `min_bytes`.
     public var maxBytes: Int32 = 0
-    /// The partition's leader epoch as known to the client; see ProduceRequest.
+    /// The partition's leader epoch as known to the client; see ProduceRequest. The broker that is called checks it.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
@@ -1077,9 +1077,9 @@ extension NewswireV1 {
     }
   }
 
-  /// Writes and reads records. Any broker accepts any call and forwards it to the partition's leader; the trailing
-  /// metadata `newswire-node` names the node that answered. A client that sends `newswire-forward: never` gets NOT_LEADER
-  /// instead, with the leader's address as `leader_address` in the error's metadata.
+  /// Writes and reads records. Any broker forwards any call to the partition's leader; the trailing metadata
+  /// `newswire-node` names the node that answered (except in ProduceStream and DescribeLogs). A client that sends
+  /// `newswire-forward: never` gets NOT_LEADER instead, with the leader's `leader_address` in the error's metadata.
   ///
   /// While a partition has no leader, calls for it are held until their deadline, but at most 30 s, and then fail with
   /// LEADER_NOT_AVAILABLE. A Fetch of several partitions returns those that have a leader at most two seconds after its
@@ -1116,7 +1116,7 @@ extension NewswireV1 {
     /// Reads partitions from a given position, either continuously or up to the current end. Records are sent as soon as
     /// they become readable. A slow client slows down sending (HTTP/2 flow control) and loses nothing.
     /// Errors: OFFSET_OUT_OF_RANGE (`log_start_offset` and `log_end_offset` in the metadata give the valid range),
-    /// DATA_CORRUPT. In a call for several partitions, each is the `error` of one partition; the others continue.
+    /// DATA_CORRUPT. With several partitions, of which any exists, each is the `error` of one; the others continue.
     public static let consume = Method<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>(
       path: "/newswire.v1.Broker/Consume", kind: .serverStreaming)
     /// Reads partitions once, for clients without streaming. Returns when enough data is available or `max_wait` is over.

@@ -17,7 +17,7 @@ extension NewswireV1 {
     public static let `default` = Self(rawValue: 1)
     /// For this topic.
     public static let topic = Self(rawValue: 2)
-    /// For the whole cluster.
+    /// For the whole cluster. Not used yet.
     public static let cluster = Self(rawValue: 3)
   }
 
@@ -63,7 +63,7 @@ extension NewswireV1 {
 
   /// A topic to create.
   public struct NewTopic: Message {
-    /// Its name: 1 to 249 of the characters a-z, A-Z, 0-9, '.', '_', '-'; not "." or "..".
+    /// Its name: 1 to 249 of the characters a-z, A-Z, 0-9, '.', '_', '-'; not "." or "..", nor beginning with "__".
     public var name: String = ""
     /// The number of partitions, at most 10,000. 0: the cluster's default (1).
     public var partitions: Int32 = 0
@@ -411,7 +411,7 @@ extension NewswireV1 {
     public var defaultValue: String = ""
     /// Where the current value was set.
     public var source: NewswireV1.ConfigSource = .init(rawValue: 0)
-    /// The type of its value, such as "int64" or "one of: delete, compact".
+    /// The values that it takes, for people, such as "1024 to 104857600 bytes".
     public var type: String = ""
     /// What it means, its unit, and when to change it.
     public var meaning: String = ""

@@ -35,18 +35,20 @@ extension NewswireV1 {
     /// 0 to join or rejoin, -1 to leave, -2 to leave temporarily as a static member; otherwise the epoch of the last
     /// response.
     public var memberEpoch: Int32 = 0
-    /// The names of the topics to read. Required when joining; later, empty means unchanged.
+    /// The names of the topics to read, at most 1,000. Required when joining; later, empty means unchanged.
     public var topics: [String] = []
-    /// The member's rack or zone: partitions with a replica there are preferred. Empty: no preference.
+    /// The member's rack or zone: the uniform assignor prefers partitions with a replica there. Empty: none
+    /// when joining, unchanged later.
     public var rack: String = ""
     /// How partitions are assigned: "uniform" (the default: as evenly as possible, moving as few as possible) or "range"
     /// (consecutive partitions, with the same numbers of each topic together). The latest choice by any member applies.
+    /// Empty: the default when joining, unchanged later.
     public var assignor: String = ""
     /// The partitions that the member is currently reading; complete in every heartbeat. A partition that is no longer
     /// assigned to the member goes to another one only when it is missing here, or after `rebalance_timeout`.
     public var owned: [NewswireV1.TopicPartitions] = []
-    /// How long the member may take to give up partitions before it is removed from the group. Default 5 min, at most 30
-    /// min. Only used when joining.
+    /// How long the member may take to give up partitions before it is removed from the group: 1 s to 30 min.
+    /// Default, and for 0: 5 min. Only used when joining.
     public var rebalanceTimeout: GoogleProtobuf.Duration? = nil
     /// Hold the call until the assignment changes, for at most this long, and never beyond the heartbeat interval. While
     /// `owned` differs from the assignment, the call is held for at most 0.5 s. Default 0: do not wait. A newer heartbeat
@@ -242,7 +244,8 @@ extension NewswireV1 {
   public struct FetchOffsetsRequest: Message {
     /// The group's name. A group that does not exist has no offsets.
     public var group: String = ""
-    /// The topics, each with some of its partitions (none: all). Empty: all partitions with a committed offset.
+    /// The topics, each with some of its partitions (none: all), at most 10,000 partitions in total. Empty: all
+    /// partitions with a committed offset.
     public var topics: [NewswireV1.TopicPartitions] = []
     /// The member that asks; can be empty.
     public var memberID: String = ""
@@ -496,7 +499,7 @@ extension NewswireV1 {
     public var memberEpoch: Int32 = 0
     /// Its client id.
     public var clientID: String = ""
-    /// The address it connects from.
+    /// The address from which it has joined, or that of the group coordinator that forwarded the call.
     public var clientAddress: String = ""
     /// Its rack or zone.
     public var rack: String = ""
@@ -552,7 +555,8 @@ extension NewswireV1 {
     ///
     /// Nil if it is not there.
     public var logEndOffset: Int64? = nil
-    /// The number of records between the committed offset, or the log's start if there is none, and `log_end_offset`.
+    /// The number of records between `log_end_offset` and the committed offset, or the log's start if that is later or
+    /// nothing is committed.
     ///
     /// Nil if it is not there.
     public var lagRecords: Int64? = nil
@@ -652,7 +656,8 @@ extension NewswireV1 {
   public struct DeleteOffsetsRequest: Message {
     /// The group's name.
     public var group: String = ""
-    /// The topics, each with some of its partitions (none: all). Empty: all partitions with a committed offset.
+    /// The topics, each with some of its partitions (none: all), at most 10,000 partitions in total. Empty: all
+    /// partitions with a committed offset.
     public var topics: [NewswireV1.TopicPartitions] = []
     /// Only validate; change nothing.
     public var validateOnly: Bool = false
@@ -808,16 +813,18 @@ extension NewswireV1 {
     /// assignor), HEARTBEAT_SUPERSEDED (a newer heartbeat of the member replaced this one while it was held).
     public static let heartbeat = Method<NewswireV1.HeartbeatRequest, NewswireV1.HeartbeatResponse>(
       path: "/newswire.v1.GroupCoordinator/Heartbeat", kind: .unary)
-    /// Commits offsets. When the call returns, they are durable on the in-sync replicas.
+    /// Commits offsets. When the call returns, they are durable on the in-sync replicas. They expire once the group has been
+    /// without members for `groups.offsets-retention` (a setting of the group coordinator, seven days by default).
     ///
-    /// Errors: UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH (the member has left the group or been replaced: its partitions may
-    /// belong to others), STALE_MEMBER_EPOCH (use the epoch of the latest heartbeat), PARTITION_NOT_ASSIGNED (the member
-    /// no longer has the partition: stop reading it), UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE.
+    /// Errors: UNKNOWN_MEMBER_ID (the member has left the group or been removed: its partitions may belong to others),
+    /// FENCED_MEMBER_EPOCH (it has left temporarily, or was never given this epoch), STALE_MEMBER_EPOCH (use the epoch of
+    /// the latest heartbeat), PARTITION_NOT_ASSIGNED (the member no longer has the partition: stop reading it),
+    /// UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE.
     public static let commitOffsets = Method<NewswireV1.CommitOffsetsRequest, NewswireV1.CommitOffsetsResponse>(
       path: "/newswire.v1.GroupCoordinator/CommitOffsets", kind: .unary)
     /// Returns committed offsets.
     ///
-    /// Errors: UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, STALE_MEMBER_EPOCH.
+    /// Errors: UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, STALE_MEMBER_EPOCH, UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE.
     public static let fetchOffsets = Method<NewswireV1.FetchOffsetsRequest, NewswireV1.FetchOffsetsResponse>(
       path: "/newswire.v1.GroupCoordinator/FetchOffsets", kind: .unary)
     /// Lists all groups, in pages.
@@ -835,13 +842,14 @@ extension NewswireV1 {
       path: "/newswire.v1.GroupCoordinator/DeleteGroups", kind: .unary)
     /// Deletes the committed offsets of some partitions.
     ///
-    /// Errors: UNKNOWN_GROUP, GROUP_NOT_EMPTY (a member is subscribed to the topic).
+    /// Errors: UNKNOWN_GROUP, GROUP_NOT_EMPTY (a member is subscribed to the topic), UNKNOWN_TOPIC,
+    /// PARTITION_OUT_OF_RANGE.
     public static let deleteOffsets = Method<NewswireV1.DeleteOffsetsRequest, NewswireV1.DeleteOffsetsResponse>(
       path: "/newswire.v1.GroupCoordinator/DeleteOffsets", kind: .unary)
     /// Sets the committed offsets of partitions to the start, the end, a timestamp or an offset, or shifts them by a
     /// number of records. The group must have no members.
     ///
-    /// Errors: GROUP_NOT_EMPTY, UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE.
+    /// Errors: UNKNOWN_GROUP, GROUP_NOT_EMPTY, UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE.
     public static let resetOffsets = Method<NewswireV1.ResetOffsetsRequest, NewswireV1.ResetOffsetsResponse>(
       path: "/newswire.v1.GroupCoordinator/ResetOffsets", kind: .unary)
     /// All of its methods.

@@ -184,7 +184,7 @@ extension NewswireV1 {
     public var `internal`: Bool = false
     /// All its partitions, by number.
     public var partitions: [NewswireV1.PartitionDescription] = []
-    /// The intended number of replicas of each partition.
+    /// The number of replicas of partition 0. While that is being moved: the number from before.
     public var replicationFactor: Int32 = 0
     /// The configuration set for this topic. `Coordinator.DescribeConfigs` returns the defaults as well.
     public var configs: [String: String] = [:]
@@ -287,9 +287,10 @@ extension NewswireV1 {
 
   /// The initial state, or a change.
   public struct WatchTopicsResponse: Message {
-    /// Topics that are new or have changed, each with its full description.
+    /// Topics that are new or have changed, each with its full description. One that was named but does not exist has
+    /// only an `error`, UNKNOWN_TOPIC.
     public var topics: [NewswireV1.TopicDescription] = []
-    /// Topics that no longer exist.
+    /// Topics that no longer exist. Go by their ids: `topics` may have a new one of the same name.
     public var deletedTopics: [NewswireV1.TopicReference] = []
     /// All nodes, in the first response and whenever a node was added, changed or removed; otherwise empty.
     public var nodes: [NewswireV1.Node] = []

@@ -16,7 +16,7 @@ extension Status {
   /// Creates the status for a refusal by `node`, unless the refusal's metadata already names another node. `code`
   /// overrides the catalogue's code where gRPC's conventions differ.
   public init(_ refusal: Refusal, code: StatusCode? = nil, node: String? = nil) {
-    let entry = refusal.reason.entry
+    let entry = refusal.entry
     let code = code ?? entry.code
     // It may contain what a caller has sent. Many clients take at most 8 KB of headers, and the details repeat it.
     let words = refusal.message.cut(toBytes: Self.messageBytesMax)

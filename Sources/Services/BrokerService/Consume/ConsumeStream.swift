@@ -21,6 +21,8 @@ final class ConsumeStream: StreamHandler, CursorOwner {
   private let lane: BrokerLane
   private var waitingPlan: ConsumePlan?
   private var cursors: [ConsumeCursor] = []
+  /// True if the call is for several partitions, whether or not they exist.
+  private var isForSeveral = false
   private var share: CallBudget.Share?
   /// Cursors that may have something to send, in order of their turns.
   private var ready: [ConsumeCursor] = []
@@ -70,6 +72,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     cursors = plan.partitions.enumerated().map { index, part in
       ConsumeCursor(part, plan.wishes, calls, call.context, index: index, owner: self)
     }
+    isForSeveral = cursors.count + plan.missing.count > 1
     for (wanted, refusal) in plan.missing {
       call.send(
         API.ConsumeResponse(
@@ -144,7 +147,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
   /// Reports that a partition cannot be read any more. If it is the only one, the call ends.
   func fail(_ cursor: ConsumeCursor, _ refusal: Refusal) {
     guard !isOver else { return }
-    guard cursors.count > 1 else { return finish(Status(refusal, node: calls.nodeName)) }
+    guard isForSeveral else { return finish(Status(refusal, node: calls.nodeName)) }
     call.send(
       API.ConsumeResponse(
         topic: cursor.topic, topicID: cursor.place.topic.bytes, partition: cursor.place.partition.rawValue,

@@ -14,8 +14,9 @@ extension GroupCalls {
   /// `ListGroups`: returns one page of all groups in the cluster. Each group coordinator is asked for its own.
   func listGroups(_ request: API.ListGroupsRequest, _ context: CallContext) async throws -> API.ListGroupsResponse {
     let limit = try pageSize(request.pageSize, max: Self.pageSizeMax)
+    let states = Set(try request.states.compactMap(state))
     let question = ListGroups(
-      states: Set(try request.states.compactMap(state)), prefix: request.prefix,
+      states: request.states.contains(.unspecified) ? [] : states, prefix: request.prefix,
       after: request.pageToken.isEmpty ? nil : try GroupID(request.pageToken), limit: limit + 1)
     if context.callingNode?.role == .groupCoordinator {
       let image = view.image

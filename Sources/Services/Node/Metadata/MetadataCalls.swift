@@ -87,8 +87,7 @@ public struct MetadataCalls: Sendable {
     guard request.topics.count <= Self.watchedTopicsMax else {
       throw Refusal(.invalidRequest, "more than \(Self.watchedTopicsMax) topics are named", field: "topics")
     }
-    var image = view.image
-    if image.cluster == nil { image = try await view.image(after: image.endOffset) }
+    var image = try view.image.unlessEmpty()
     var watch = TopicWatch(request: request, listener: listener)
     var isFirst = true
     while !Task.isCancelled {

@@ -118,7 +118,7 @@ extension MetadataImage {
 extension NewswireV1.ErrorDetail {
   /// Describes the refusal of a single item, in a call that succeeds as a whole.
   public init(_ refusal: Refusal) {
-    let entry = refusal.reason.entry
+    let entry = refusal.entry
     var metadata = refusal.metadata
     if let field = refusal.field { metadata["field"] = field }
     self.init(
