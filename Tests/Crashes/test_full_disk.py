@@ -1,9 +1,11 @@
 """With a full disk, changes are refused with a clear message, acknowledged data stays readable, and freeing space
 repairs everything."""
 
+import itertools
 import os
 import shutil
 import subprocess
+import threading
 import time
 import uuid
 
@@ -145,6 +147,35 @@ def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(clu
     cluster.coordinator().AlterTopics(coordinator.AlterTopicsRequest(topics=[change]), timeout=10)
     until("deleted segments", lambda: megabytes() < 4)
     until("a write after there is room", lambda: refusal(lambda: produce_record(cluster, b"again")) is None)
+
+
+def test_records_can_be_deleted_again_and_again_while_a_producer_keeps_the_disk_full(cluster_on):
+    cluster, disk = cluster_on("broker", 16 << 20)
+    cluster.create_topic("orders", **{"segment.bytes": "500000"})
+    done, refusals = threading.Event(), []
+
+    def keep_writing():
+        # Small records leave no block free.
+        for size in itertools.cycle((50_000, 50_000, 2000)):
+            if done.is_set():
+                return
+            if refusal(lambda: produce_record(cluster, os.urandom(size))) is not None and size == 2000:
+                refusals.append(size)
+
+    def delete(offset):
+        wanted = broker.DeleteRecordsPartition(topic="orders", partition=0, before_offset=offset)
+        answer = cluster.broker().DeleteRecords(broker.DeleteRecordsRequest(partitions=[wanted]), timeout=30)
+        return not answer.partitions[0].HasField("error")
+
+    writer = threading.Thread(target=keep_writing)
+    writer.start()
+    try:
+        for offset in (20, 40, 60):
+            until("a full disk", lambda count=len(refusals): len(refusals) > count + 10)
+            until("a deletion", lambda offset=offset: delete(offset), 15)
+    finally:
+        done.set()
+        writer.join()
 
 
 def test_a_disk_without_room_for_a_new_log_counts_as_full(cluster_on):

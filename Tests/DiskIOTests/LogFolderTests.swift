@@ -115,6 +115,20 @@ struct LogFolderTests {
     #expect(!FileManager.default.fileExists(atPath: doomed + ".deleted"))
   }
 
+  @Test("a deletion that has run out of descriptors is finished by the next attempt")
+  func deletedAgain() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (folder, partition) = (try bench.folder(), Workbench.partition(0))
+    _ = folder.open([(partition, LogConfiguration())], now: wallClock())
+    let fault = Fault(.tooManyFiles, bench.path + "*", times: 100)
+    #expect(throws: LogFailure.self) { try folder.delete(partition) }
+    fault.end()
+    try folder.delete(partition)
+    #expect(
+      try FileManager.default.contentsOfDirectory(atPath: bench.path).allSatisfy { !$0.hasPrefix("\(partition)") })
+  }
+
   @Test("a damaged replica does not keep the others from opening")
   func damagedReplica() throws {
     let bench = try Workbench()

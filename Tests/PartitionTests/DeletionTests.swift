@@ -165,6 +165,17 @@ struct DeletionTests {
     #expect(bench.handle(.leaderConnected(BrokerID(2))).asked.map(\.logStartOffset) == [Offset(4)])
   }
 
+  @Test("a follower whose log has refused to move its start asks it again, until it has")
+  func refusedStart() throws {
+    var bench = try Bench()
+    _ = try bench.receiveAsFollower(10, watermark: 8)
+    _ = try bench.receive([], epoch: 5, watermark: 8, start: 4)
+    #expect(bench.partition.watchesTime)
+    #expect(bench.handle(.timeElapsed) == [.moveLogStart(to: Offset(4))])
+    _ = bench.begin(at: 4, settled: 4)
+    #expect(!bench.partition.watchesTime && bench.handle(.timeElapsed) == [])
+  }
+
   @Test("a follower whose full disk has refused batches deletes them once it has them")
   func afterFullDisk() throws {
     var bench = try Bench()

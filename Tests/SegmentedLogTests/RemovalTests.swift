@@ -100,6 +100,27 @@ struct RemovalTests {
     #expect(host.log.logStartOffset == .zero && host.log.logEndOffset == Offset(8))
   }
 
+  @Test("a cut that removes nothing gets the reserve too")
+  func stalledCut() throws {
+    let point = try host.log.cutLookUp(to: Offset(7)).perform(on: host.disk)
+    host.ask { log, effects in log.truncate(to: point, into: &effects) }
+    try host.perform()
+    host.ask { log, effects in log.mend(into: &effects) }
+    #expect(host.queue.first?.effect == .giveReserve)
+  }
+
+  @Test("those that are gone are not waited for when a later manifest fails")
+  func gone() throws {
+    host.disk.bytesMax = .max
+    retain(batches: 3)
+    let count = host.queue.count
+    try host.append(batch())
+    try host.perform(count)
+    host.disk.bytesMax = 0
+    try host.perform()
+    #expect(!host.failures.isEmpty && !host.log.wantsMending)
+  }
+
   @Test("a new segment of the same name stays")
   func sameName() throws {
     try putOffRemoval()

@@ -33,7 +33,7 @@ extension Partition {
   mutating func settleLogStart(into effects: inout [PartitionEffect]) {
     guard hasUnsettledStart, !isCutting else { return }
     switch role {
-    case .leader, .follower: effects.append(.moveLogStart(to: log.logStartOffset))
+    case .leader, .follower: effects.append(.moveLogStart(to: wantedLogStart))
     case .leaderless, .failed: break
     }
   }

@@ -123,8 +123,14 @@ public struct Partition: Sendable {
     }
   }
 
-  /// True if the log would start earlier after a power failure.
-  public var hasUnsettledStart: Bool { log.settledStartOffset < log.logStartOffset }
+  /// True if the log would start earlier than it should after a power failure.
+  public var hasUnsettledStart: Bool { log.settledStartOffset < wantedLogStart }
+
+  /// A follower's log may have refused to move its start while it waited for disk space.
+  var wantedLogStart: Offset {
+    guard case .follower(let following) = role else { return log.logStartOffset }
+    return max(log.logStartOffset, following.askedLogStart)
+  }
 
   /// Frees memory that only a busy replica needs.
   public mutating func rest() {

@@ -47,8 +47,9 @@ public enum LogEffect: Hashable, Sendable {
   /// Truncate a file to this size and sync it.
   case truncate(LogFile, sizeInBytes: Int)
   /// Remove the files of segments that the manifest no longer names. Readers that have them open can continue.
+  /// Completes as `removed`.
   case removeSegments([SegmentID])
-  /// Release the disk space reserved for emergencies. The following effects need it to remove old segments.
+  /// Release the disk space reserved for emergencies, until the manifest and the removal that follow are done.
   case giveReserve
 }
 
@@ -78,6 +79,8 @@ public enum LogEvent: Hashable, Sendable {
   case synced(LogPosition)
   /// The manifest is in place.
   case checkpointed(Checkpoint)
+  /// The files of these segments are gone.
+  case removed([SegmentID])
   /// An effect failed, and all later ones were skipped.
   case failed(LogFailure)
 }

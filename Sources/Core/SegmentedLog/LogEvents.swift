@@ -20,11 +20,11 @@ extension SegmentedLog {
       if checkpoint.end.offset >= writtenEnd.offset { writtenEnd = checkpoint.end }
       if checkpoint.end.offset >= syncedEnd.offset { syncedEnd = checkpoint.end }
       unwrittenCut = nil
-      if checkpoint.number == checkpointsCount {
-        isRemovalPutOff = false
-        unremoved = []
-      }
       if case .stalled = state { state = .open }
+    case .removed(let segments):
+      let gone = Set(segments)
+      unremoved = unremoved.filter { !gone.contains($0) }
+      if unremoved.isEmpty { isRemovalPutOff = false }
     case .failed(let failure):
       effectFailed(failure, into: &effects)
     }
@@ -69,7 +69,8 @@ extension SegmentedLog {
   public mutating func mend(into effects: inout [LogEffect]) {
     removeWhatWasPutOff(into: &effects)
     guard case .stalled = state, let unwrittenCut else { return }
-    if !unremoved.isEmpty { effects.append(.giveReserve) }
+    // Even if the cut frees nothing: until it is written, the log cannot delete anything.
+    effects.append(.giveReserve)
     writeCut(unwrittenCut, into: &effects)
   }
 

@@ -74,8 +74,8 @@ extension SegmentedLog {
     remove(removed, into: &effects)
   }
 
-  /// Removes the files of segments that the manifest just requested no longer names. They are remembered until it is on
-  /// disk, as a full disk may delay it.
+  /// Removes the files of segments that the manifest just requested no longer names. They are remembered until they are
+  /// gone, as a full disk may delay that.
   mutating func remove(_ removed: [SegmentID], into effects: inout [LogEffect]) {
     guard !removed.isEmpty else { return }
     unremoved += removed

@@ -90,7 +90,7 @@ public struct SegmentedLog: Sendable {
   private var rareCut = Rare<UnwrittenCut>.none
   /// Segments that are no longer part of the log, but whose files may still exist.
   var unremoved: [SegmentID] = []
-  /// The number of checkpoints requested. Files that the last one does not name are not needed.
+  /// The number of checkpoints requested.
   var checkpointsCount: UInt32 = 0
   /// The highest number that the current compaction may give to a new segment.
   var plannedCleaning: UInt32 = 0
@@ -299,6 +299,7 @@ public struct SegmentedLog: Sendable {
     index = IndexBuilder(base: end.offset, intervalBytes: configuration.indexIntervalBytes)
     // A log that has been cut comes to names that it has had before.
     unremoved.removeAll { [end] in $0 == end.segment }
+    if unremoved.isEmpty { isRemovalPutOff = false }
     effects.append(.createSegment(end.segment))
     replaceManifest(isClean: false, into: &effects)
   }

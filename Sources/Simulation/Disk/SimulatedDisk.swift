@@ -260,6 +260,7 @@ public final class SimulatedDisk: LogStorage {
     case .giveReserve: break
     case .removeSegments(let bases):
       for base in bases { for file in LogFile.segment(base) { remove(file.name) } }
+      return .removed(bases)
     }
     return nil
   }

@@ -41,7 +41,9 @@ struct MemoryFolder: LogStorage {
     case .truncate(let file, let size): files[file] = Array((files[file] ?? []).prefix(size))
     case .writeEpochs(let bytes): files[.epochs] = bytes
     case .giveReserve: break
-    case .removeSegments(let bases): for base in bases { for file in LogFile.segment(base) { files[file] = nil } }
+    case .removeSegments(let bases):
+      for base in bases { for file in LogFile.segment(base) { files[file] = nil } }
+      return .removed(bases)
     }
     return nil
   }

@@ -155,11 +155,16 @@ public final class LogFolder: Sendable {
     }
   }
 
-  /// Removes a replica's folder. If the process is killed meanwhile, the next start removes the rest instead of opening
-  /// it.
+  /// Removes a replica's folder, or what an attempt that failed has left of it. If the process is killed meanwhile, the
+  /// next start removes the rest instead of opening it.
   private func discard(_ folder: String) throws(LogFailure) {
     let doomed = folder + Self.deletedSuffix
-    try rename(folder, to: doomed)
+    if try SystemCalls.size(folder) != nil {
+      try rename(folder, to: doomed)
+    } else {
+      guard try SystemCalls.size(doomed) != nil else { return }
+      try SystemCalls.syncFolder(path)
+    }
     try SystemCalls.removeFolder(doomed)
   }
 
@@ -326,12 +331,9 @@ public final class LogFolder: Sendable {
   /// failure.
   public func delete(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
-    for suffix in [Self.damagedSuffix, Self.unknownSuffix] where try SystemCalls.size(folder + suffix) != nil {
-      try discard(folder + suffix)
-    }
+    for suffix in [Self.damagedSuffix, Self.unknownSuffix] { try discard(folder + suffix) }
     listed.remove(partition)
-    guard try SystemCalls.size(folder) != nil else { return }
-    try cache.journals.forget(partition)
+    if try SystemCalls.size(folder) != nil { try cache.journals.forget(partition) }
     try discard(folder)
   }
 

@@ -54,6 +54,7 @@ final class GroupCommit {
       writer.perform(handover.operations)
     }
     sync.passAllStops(of: writers)
+    for writer in writers { writer.restoreReserve() }
     if writers.count > 1 { for writer in writers { writer.beginReadOfLastBlock() } }
   }
 

@@ -80,6 +80,7 @@ final class LogWriter: @unchecked Sendable {
   /// About how many bytes a journal has made durable since the log's own file was last written back.
   private var journaledBytes = 0
   private static let journaledBytesMax = 128 << 10
+  private var owesReserve = false
   private var link = LinkWatch()
   /// False until the first write. A log gets a new writer after it has been idle.
   private var hasWritten = false
@@ -271,6 +272,9 @@ final class LogWriter: @unchecked Sendable {
     goOn()
   }
 
+  /// Takes the folder's reserve back if this log has needed it, before writes use up its space.
+  func restoreReserve() { if exchange(&owesReserve, with: false), !files.reserve.isKept { files.reserve.keep() } }
+
   /// Starts reading the block that the collected writes continue, if it may have left the page cache. The write would
   /// wait for it, and so would those of the other logs, one after another.
   func beginReadOfLastBlock() {
@@ -416,10 +420,13 @@ final class LogWriter: @unchecked Sendable {
     case .truncate(let file, let size):
       if case .records(let segment) = file { try forget(segment) }
       stopBefore(.cut(file, try truncate(file, size)), operation.generation)
-    case .giveReserve: files.reserve.give()
+    case .giveReserve:
+      files.reserve.give()
+      owesReserve = true
     case .removeSegments(let segments):
       for segment in segments { try forget(segment) }
       try remove(segments)
+      return .removed(segments)
     }
     return nil
   }

@@ -456,12 +456,14 @@ final class LocalPartition {
   // MARK: The log
 
   func logProgressed(_ failure: LogFailure?) {
-    guard let failure else {
+    if let failure {
+      guard log.state.isLasting else { return fail(refusal(failure)) }
+      handle(.appendsGivenUp(refusal(failure), log.ends))
+    } else {
       handle(.logAdvanced(log.ends))
-      return lane.replication.logGrew(self)
     }
-    let refusal = refusal(failure)
-    if log.state.isLasting { handle(.appendsGivenUp(refusal, log.ends)) } else { fail(refusal) }
+    // Also after a failure: what came before it may have been written.
+    lane.replication.logGrew(self)
   }
 
   /// Handles a failed compaction. Running out of disk space is harmless here: compaction is retried.

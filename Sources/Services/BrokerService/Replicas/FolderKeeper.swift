@@ -17,6 +17,8 @@ final class FolderKeeper {
   private static let hangingChecks = 7
   /// A full folder counts as having space again when this much is free, or a twentieth of a small disk.
   private static let roomMin = 64 << 20
+  /// With this much free, taking the reserve back leaves room for whoever has just released it.
+  private static let reservingMin = 2 << 20
 
   let folder: LogFolder
   /// Called with the outcome of `open`.
@@ -124,9 +126,8 @@ final class FolderKeeper {
     let space = try folder.space()
     health.note(folder.id, roomBytes: space.free - space.total / 10)
     if folder.hasUnnotedRemovals { try folder.noteRemoved() }
-    guard space.free >= min(roomMin, space.total / 20) else { return }
-    if !folder.hasReserve { folder.keepReserve() }
-    guard wasFull else { return }
+    if !folder.hasReserve, space.free >= reservingMin { folder.keepReserve() }
+    guard wasFull, space.free >= min(roomMin, space.total / 20) else { return }
     try folder.probeRoom()
     health.hasRoom(folder.id)
   }
