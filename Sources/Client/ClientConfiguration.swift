@@ -12,7 +12,7 @@ public struct ClientConfiguration: Hashable, Sendable {
     /// TLS 1.3. `authority` is a PEM file with the CA certificates that sign the nodes' certificates; `certificate` and
     /// `key` are the client's own and identify it.
     case tls(authority: String, certificate: String?, key: String?)
-    /// Unencrypted. Works only with nodes configured to listen without TLS.
+    /// Unencrypted. Nodes accept only TLS, so this is for stand-ins in tests.
     case plaintext
   }
 
@@ -25,7 +25,7 @@ public struct ClientConfiguration: Hashable, Sendable {
   public var clientID: String
   /// The rack or zone that the program runs in; empty for none.
   public var rack: String
-  /// How long a call may take, including retries, unless the call specifies its own timeout.
+  /// How long a call may take, including retries, unless the call specifies a shorter timeout.
   public var requestTimeout: Duration
   /// How long to keep trying while no node of the cluster has answered yet. Limits the first calls in addition to
   /// `requestTimeout`.

@@ -30,7 +30,7 @@ def test_a_report_has_settings_machine_costs_and_what_happened_when(newswire, cl
                    "--data", cluster.data)
     assert found["command"] == "newswire bench produce"
     assert found["settings"]["partitions"] == 3 and found["settings"]["batch_bytes"] == 65_536
-    assert found["settings"]["acks"] == "all"
+    assert found["settings"]["acks"] == "all" and found["settings"]["replication_factor"] == 1
     assert found["machine"]["cores"] >= 1 and found["machine"]["memory_megabytes"] > 0
     result = found["results"][0]
     assert result["records"] == 20_000 and result["bytes"] == 20_000_000

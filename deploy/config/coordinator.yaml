@@ -32,7 +32,7 @@ brokers:
   # How long a broker counts as alive after its last heartbeat. A shorter lease detects dead brokers sooner, but may
   # also fence slow ones.
   # lease: 5s
-  # How often brokers send heartbeats. Use at most a third of the lease.
+  # How often brokers send heartbeats, from their next start on. Use at most a third of the lease.
   # heartbeat: 1s
 
 balance:

@@ -83,13 +83,15 @@ extension Admin {
   }
 
   /// Resets a group's committed offsets. The group must have no members. Without `topics`, resets all partitions of
-  /// every topic for which the group has offsets.
+  /// every topic for which the group has offsets. A shift whose answer is lost fails with `OUTCOME_UNKNOWN`.
   public func resetOffsets(
     group: String, topics: TopicSelection = [:], to position: OffsetReset, validateOnly: Bool = false
   ) async throws -> [ItemResult<OffsetChange>] {
     let request = NewswireV1.ResetOffsetsRequest(
       group: group, topics: selection(topics), to: position.message, validateOnly: validateOnly)
-    let answer = try await cluster.call(.groupCoordinator, NewswireV1.GroupCoordinator.resetOffsets, request)
+    let isIdempotent = if case .shift = position { validateOnly } else { true }
+    let answer = try await cluster.call(
+      .groupCoordinator, NewswireV1.GroupCoordinator.resetOffsets, request, isIdempotent: isIdempotent)
     return answer.offsets.map { change in
       let partition = TopicPartition(change.topic, change.partition)
       return ItemResult(

@@ -41,16 +41,17 @@ public enum DeletionBound: Hashable, Sendable {
 }
 
 extension Admin {
-  /// How long to wait for a broker before checking whether the leader has changed.
+  /// How long to wait for a broker before checking whether the leader has changed. It doubles with each call that runs
+  /// out of time, as a search may simply take long.
   private static let leaderPatience = Duration.seconds(5)
 
   /// Looks up offsets in partitions.
   public func listOffsets(_ queries: [TopicPartition: OffsetQuery]) async throws -> [TopicPartition: ListedOffset] {
-    try await atLeaders(queries) { leader, queries in
+    try await atLeaders(queries, patience: Self.leaderPatience) { leader, queries, timeout in
       let request = NewswireV1.ListOffsetsRequest(
         partitions: queries.map { .init(topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message) })
       let answer = try await cluster.call(
-        broker: leader, NewswireV1.Broker.listOffsets, request, timeout: Self.leaderPatience, isForwardable: true)
+        broker: leader, NewswireV1.Broker.listOffsets, request, timeout: timeout, isForwardable: true)
       return answer.partitions.map { found in
         (
           TopicPartition(found.topic, found.partition), found.error,
@@ -76,28 +77,43 @@ extension Admin {
     let ends = try await listOffsets(bounds.filter { $0.value == .everything }.mapValues { _ in .latest })
     var offsets = ends.compactMapValues(\.offset)
     for case (let partition, .offset(let offset)) in bounds { offsets[partition] = offset }
-    return try await atLeaders(offsets) { leader, offsets in
+    return try await atLeaders(offsets, patience: cluster.configuration.requestTimeout) { leader, offsets, timeout in
       let request = NewswireV1.DeleteRecordsRequest(
         partitions: offsets.map { .init(topic: $0.topic, partition: $0.partition, before: .beforeOffset($1)) })
-      let answer = try await cluster.call(broker: leader, NewswireV1.Broker.deleteRecords, request, isForwardable: true)
+      let answer = try await cluster.call(
+        broker: leader, NewswireV1.Broker.deleteRecords, request, timeout: timeout, isForwardable: true)
       return answer.partitions.map { (TopicPartition($0.topic, $0.partition), $0.error, $0.logStartOffset) }
+    }
+  }
+
+  /// Throws unless all partitions exist. Waiting for a leader would hide that.
+  private func checkExistence(of partitions: [TopicPartition]) async throws {
+    for (topic, wanted) in Dictionary(grouping: partitions, by: \.topic).sorted(by: { $0.key < $1.key }) {
+      func missing(among count: Int) -> TopicPartition? { wanted.first { !(0..<count).contains(Int($0.partition)) } }
+      guard missing(among: try await cluster.resolve(topic).partitions.count) != nil else { continue }
+      // Partitions may have been added since the topic was looked up.
+      let count = try await describeTopics([topic]).first?.partitions.count ?? 0
+      guard let partition = missing(among: count) else { continue }
+      throw NewswireError(
+        .partitionOutOfRange, "there is no partition \(partition): its topic has \(count), numbered from 0",
+        metadata: ["partition_count": "\(count)"])
     }
   }
 
   /// Sends each question to its partition's leader, following leader changes, until all are answered.
   private func atLeaders<Question: Sendable, Answer: Sendable>(
-    _ questions: [TopicPartition: Question],
-    _ ask: (Int32, [(key: TopicPartition, value: Question)]) async throws -> [(
+    _ questions: [TopicPartition: Question], patience: Duration,
+    _ ask: (_ leader: Int32, [(key: TopicPartition, value: Question)], _ timeout: Duration) async throws -> [(
       partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer
     )]
   ) async throws -> [TopicPartition: Answer] {
-    for topic in Set(questions.keys.map(\.topic)).sorted() { _ = try await cluster.resolve(topic) }
+    try await checkExistence(of: questions.keys.sorted())
     let deadline = ContinuousClock.now + cluster.configuration.requestTimeout
     let pause = RetryPause()
     var random = SystemRandom()
     var open = questions
     var answers: [TopicPartition: Answer] = [:]
-    var attempt = 0
+    var (attempt, patience) = (0, patience)
     while !open.isEmpty {
       let asked = open.keys.sorted()
       let leaders = try await cluster.run(cluster.link) { link in asked.map { link.cache.leader(of: $0) } }
@@ -107,9 +123,10 @@ extension Admin {
         guard let leader else { continue }
         let all: [(partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer)]
         do {
-          all = try await ask(leader, members.map { ($0.0, open[$0.0]!) })
+          all = try await ask(leader, members.map { ($0.0, open[$0.0]!) }, min(patience, deadline - .now))
         } catch let error as NewswireError where error.isRetriable || error.reason == .deadlineExceeded {
           // The leader may have changed.
+          if error.reason == .deadlineExceeded { patience = min(patience * 2, cluster.configuration.requestTimeout) }
           failure = error
           continue
         }

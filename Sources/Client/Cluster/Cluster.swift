@@ -70,12 +70,17 @@ final class Cluster: Sendable {
 
   /// Calls a node with the given role, or any node if nil. Retries as long as that can help and time remains.
   ///
-  /// Only for idempotent calls.
+  /// Unless the call `isIdempotent`, it is not repeated once it may have taken effect.
   func call<Request: Message, Answer: Message>(
-    _ role: MetadataCache.Role?, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil
+    _ role: MetadataCache.Role?, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil,
+    isIdempotent: Bool = true
   ) async throws -> Answer {
     if role != nil { try await learnNodes(timeout) }
-    return try await call({ $0.channels(role) }, method, request, timeout: timeout) { error in
+    return try await call({ $0.channels(role) }, method, request, timeout: timeout, isIdempotent: isIdempotent) {
+      error in
+      guard isIdempotent || !error.leavesOutcomeOpen || error.isUnprocessed else {
+        return NewswireError(.outcomeUnknown, "the call may or may not have taken effect: \(error.message)")
+      }
       let isKnown = try await self.run(self.link) { link in role.map { !link.cache.nodes($0).isEmpty } ?? true }
       guard error.reason == .unsupported, !isKnown, let role else { return error }
       // No node with that role was known, so another was asked. Check whether one has joined since.
@@ -112,7 +117,7 @@ final class Cluster: Sendable {
 
   private func call<Request: Message, Answer: Message>(
     _ channels: @escaping @Sendable (ClusterLink) -> [Channel], _ method: Method<Request, Answer>, _ request: Request,
-    timeout: Duration?, explain: (NewswireError) async throws -> NewswireError = { $0 }
+    timeout: Duration?, isIdempotent: Bool = true, explain: (NewswireError) async throws -> NewswireError = { $0 }
   ) async throws -> Answer {
     let patience = try await run(link) { $0.patience }
     let deadline = ContinuousClock.now + min(timeout ?? patience, patience)
@@ -127,8 +132,10 @@ final class Cluster: Sendable {
         try link.checkOpen()
         return channels(link)
       }
-      let left = deadline - .now
-      let options = CallOptions(timeout: min(max(left, .milliseconds(1)), max(left * 0.5, .seconds(5))))
+      let left = max(deadline - .now, .milliseconds(1))
+      // A node that hangs must leave time for another one.
+      let hasOthers = isIdempotent && candidates.count > 1
+      let options = CallOptions(timeout: hasOthers ? min(left, max(left * 0.5, .seconds(5))) : left)
       let failure: NewswireError
       do {
         return try await candidates[attempt % candidates.count].unary(method, request, options: options)

@@ -2,7 +2,7 @@
 public struct ConsumerOptions: Hashable, Sendable {
   /// What to do when an offset is outside the log, for example because its records have been deleted.
   public var onOffsetOutOfRange = ResetPolicy.fail
-  /// The maximum size of a broker's answer in bytes. A single larger batch is still delivered.
+  /// The maximum size of a broker's answer in bytes, up to 3.5 MiB. A single larger batch is still delivered.
   public var answerBytes = 1 << 20
   /// The size in bytes of the read buffer. When it is full, brokers pause; data already in flight comes on top.
   public var bufferBytes = 16 << 20

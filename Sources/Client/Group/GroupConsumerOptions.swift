@@ -12,9 +12,9 @@ public struct GroupConsumerOptions: Sendable {
   /// How the group assigns partitions: "uniform" or "range". Nil keeps the group's current choice, which is initially
   /// "uniform".
   public var assignor: String?
-  /// How long the member may take to give up partitions before the group removes it.
+  /// How long the member may take to give up partitions before the group removes it: 1 s to 30 min.
   public var rebalanceTimeout: Duration = .seconds(300)
-  /// How records are read.
+  /// How records are read. `resetPolicy` takes the place of its `onOffsetOutOfRange`.
   public var consuming = ConsumerOptions()
   /// Called when partitions are assigned or taken away.
   public var listener = RebalanceListener()

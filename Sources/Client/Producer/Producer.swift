@@ -194,6 +194,11 @@ public final class Producer: Sendable {
       NewswireError(
         .partitionOutOfRange, "topic \(topic) has \(count) partitions, numbered from 0; choose one of them",
         metadata: ["partition_count": "\(count)"])
+    case .tooLarge(let bytes) where bytes <= options.recordBytesMax:
+      NewswireError(
+        .messageTooLarge,
+        "a record for topic \(topic) takes \(bytes) bytes, more than half of the producer's buffer; "
+          + "split it, or raise bufferBytes")
     case .tooLarge(let bytes):
       NewswireError(
         .messageTooLarge,

@@ -59,8 +59,9 @@ public struct ProducerOptions: Sendable {
   /// How long a record waits for others to join its batch; at most half of `deliveryTimeout`.
   public var linger: Duration = .milliseconds(5)
   /// The maximum size of a request in bytes. Waiting batches for the same partition are sent together up to this size.
+  /// Counts as at least `batchBytes`, and at most 3 MiB.
   public var requestBytes = 1 << 20
-  /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies.
+  /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies, and half of `bufferBytes`.
   public var recordBytesMax = 1 << 20
   /// The memory for unacknowledged records, in bytes. When it is full, callers wait. Small batches that are copied
   /// into one request can take more for as long as it is in flight, and so can one record that is larger than a batch.
@@ -74,7 +75,7 @@ public struct ProducerOptions: Sendable {
   /// more seconds can pass before the record is given up. It includes `linger`. A wait for room in the buffer comes on top:
   /// a caller that has waited this long fails the next time that others take the room.
   public var deliveryTimeout: Duration = .seconds(120)
-  /// How long the replicas may take to acknowledge one request.
+  /// How long the replicas may take to acknowledge one request. Brokers wait at most 30 s.
   public var requestTimeout: Duration = .seconds(30)
   /// What to do when a request may have been written but its answer was lost.
   public var unknownOutcome = UnknownOutcome.sendAgain

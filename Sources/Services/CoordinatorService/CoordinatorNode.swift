@@ -45,7 +45,7 @@ public final class CoordinatorNode: NodeService {
         + "may also fence slow ones.")
     static let heartbeat = ConfigurationKey(
       "brokers.heartbeat", .duration(.milliseconds(100) ... .seconds(20)), default: "1s",
-      meaning: "How often brokers send heartbeats. Use at most a third of the lease.")
+      meaning: "How often brokers send heartbeats, from their next start on. Use at most a third of the lease.")
     static let partitions = ConfigurationKey(
       "topics.partitions", .integer(1...10_000), default: "1",
       meaning: "The default number of partitions of a new topic.")

@@ -293,6 +293,30 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("a partition that does not exist is not waited for")
+  func missingPartition() async throws {
+    let (cluster, client) = try await filled(1)
+    let wanted = [TopicPartition("t", 1): OffsetQuery.latest]
+    let error = await #expect(throws: NewswireError.self) { try await client.admin.listOffsets(wanted) }
+    #expect(error?.reason == .partitionOutOfRange)
+    cluster.grow("t")
+    #expect(try await client.admin.listOffsets(wanted).values.map(\.offset) == [0])
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a shift of offsets whose answer is lost is not repeated")
+  func shift() async throws {
+    let (cluster, client) = try await filled(1)
+    let error = await #expect(throws: NewswireError.self) {
+      try await client.admin.resetOffsets(group: "g", to: .shift(-5))
+    }
+    #expect(error?.reason == .outcomeUnknown)
+    #expect(cluster.state.withLock { $0.resetCalls } == 1)
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("a deletion of everything names its offset, which is safe to repeat, and goes around an unreachable leader")
   func deletion() async throws {
     let (cluster, client) = try await filled(20, brokers: 2)

@@ -55,6 +55,8 @@ final class FakeCluster: Sendable {
     var forwarded = 0
     var inFlight: [String: Int] = [:]
     var inFlightMost = 0
+    /// The answers to these are lost.
+    var resetCalls = 0
     var consumeOpened = 0
     /// How many of those asked for batches to be verified anew.
     var consumeChecked = 0

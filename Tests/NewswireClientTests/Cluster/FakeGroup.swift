@@ -44,6 +44,10 @@ extension FakeCluster {
     router.unary(NewswireV1.GroupCoordinator.heartbeat) { [self] request, _ in
       try await heartbeat(request)
     }
+    router.unary(NewswireV1.GroupCoordinator.resetOffsets) { [self] (_, _) async throws in
+      state.withLock { $0.resetCalls += 1 }
+      throw Status(.unavailable, "the answer is lost")
+    }
     router.unary(NewswireV1.GroupCoordinator.commitOffsets) { [self] request, _ in
       while state.withLock({ $0.groups[request.group]?.holdsCommits == true }) {
         try await Task.sleep(for: .milliseconds(2))

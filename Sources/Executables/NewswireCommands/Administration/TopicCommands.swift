@@ -5,7 +5,7 @@ internal import NewswireClient
 enum TopicCommands {
   private static let name = CommandArgument("NAME", .text, help: "the topic's name")
   private static let partitions = CommandOption<Int32>(
-    "partitions", short: "p", .number(1...100_000), help: "number of partitions; default: the cluster's")
+    "partitions", short: "p", .number(1...10_000), help: "number of partitions; default: the cluster's")
   private static let replicationFactor = CommandOption<Int32>(
     "replication-factor", short: "r", .number(1...100),
     help: "number of replicas of each partition; default: the cluster's")
@@ -150,7 +150,7 @@ enum TopicCommands {
     "reset", .text.named("KEY"), repeatable: true, help: "reset a setting to its default")
 
   private static let newPartitions = CommandOption<Int32>(
-    "partitions", short: "p", .number(1...100_000), help: "new number of partitions, higher than the current one")
+    "partitions", short: "p", .number(1...10_000), help: "new number of partitions, higher than the current one")
 
   private static let newReplicationFactor = CommandOption<Int32>(
     "replication-factor", short: "r", .number(1...100), help: "new number of replicas of each partition")

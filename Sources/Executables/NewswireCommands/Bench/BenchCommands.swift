@@ -32,7 +32,7 @@ enum BenchCommands {
     inCluster { client, arguments in
       var options = try BenchOptions(arguments, table)
       let earlier = try BenchReport.earlier(arguments)
-      await options.learnTopic(from: client)
+      try await options.learnTopic(from: client)
       let configuration = try ConnectionOptions.configuration(arguments)
       let machine = Machine.current()
       let results = try await body(client, configuration, options)

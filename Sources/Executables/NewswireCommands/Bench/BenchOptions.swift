@@ -8,7 +8,7 @@ struct BenchOptions: Sendable {
   private static let topicOption = CommandOption(
     "topic", short: "t", .nonEmptyText, help: "the topic, created if missing; default: a temporary one")
   private static let partitionsOption = CommandOption<Int32>(
-    "partitions", short: "p", .number(1...100_000), default: "6", help: "number of partitions of a new topic")
+    "partitions", short: "p", .number(1...10_000), default: "6", help: "number of partitions of a new topic")
   private static let replicationOption = CommandOption<Int32>(
     "replication-factor", .number(1...100),
     help: "number of replicas of a new topic; default: the cluster's")
@@ -142,8 +142,15 @@ struct BenchOptions: Sendable {
   }
 
   /// Takes over the numbers of partitions and replicas of a topic that exists already, and its limit for batches.
-  mutating func learnTopic(from client: NewswireClient) async {
-    guard let topic, let known = try? await client.admin.describeTopics([topic]).first else { return }
+  /// For a new one, finds out the cluster's number of replicas.
+  mutating func learnTopic(from client: NewswireClient) async throws {
+    guard let topic, let known = try? await client.admin.describeTopics([topic]).first else {
+      let planned = NewTopic(topic ?? "bench-planned", replicationFactor: replicationFactor)
+      // If it is refused, so is its creation.
+      let result = try await client.admin.createTopics([planned], validateOnly: true).first
+      replicationFactor = (try? result?.get())?.replicationFactor ?? replicationFactor
+      return
+    }
     (partitions, replicationFactor) = (Int32(known.partitions.count), known.replicationFactor)
     // With compression, the limit counts other bytes than the producer.
     guard producing.compression == .none,

@@ -31,7 +31,7 @@ enum CallsCommand {
     action: inCluster { client, arguments in
       var chosen = try BenchOptions(arguments, table)
       let earlier = try BenchReport.earlier(arguments)
-      await chosen.learnTopic(from: client)
+      if arguments.value(kind) != .empty { try await chosen.learnTopic(from: client) }
       let options = chosen
       let machine = Machine.current()
       let loop = try EventLoop(name: "calls")
@@ -58,8 +58,10 @@ enum CallsCommand {
           ]
         }
       }
+      // Its requests are single records without numbers.
+      let ofProducers = ["batch_bytes", "linger_ms", "compression", "idempotence"]
       let settings =
-        options.settings + [
+        options.settings.filter { !ofProducers.contains($0.name) } + [
           .init(name: "call", value: .string(arguments.value(kind).rawValue)),
           .init(name: "under_way", value: JSON(underWay)),
         ]

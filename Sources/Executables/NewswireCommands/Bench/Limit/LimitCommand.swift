@@ -28,7 +28,8 @@ enum LimitCommand {
     help: "synced: write and sync each batch; unsynced: write without syncing; consumed: read; answered: wait for "
       + "each sync; default: the first three")
   private static let rate = CommandOption(
-    "rate", .integer(1...1_000_000), help: "answered batches per second; default: as many as possible")
+    "rate", .integer(1...1_000_000),
+    help: "answered batches per second, of which one stands for all that are due; default: as many as possible")
 
   static let command = Command(
     "limit", summary: "measure the limits of plain TLS and the disk, for comparison",
