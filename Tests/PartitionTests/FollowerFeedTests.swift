@@ -427,8 +427,8 @@ struct ReplicaIntakeTests {
     #expect(fifthOutcome)
   }
 
-  @Test("counts an answer once, but for a refusal, which may be taken back")
-  func once() {
+  @Test("passes on an answer after a refusal, and after an agreement, but not while the log is being cut")
+  func repeated() {
     var intake = ReplicaIntake()
     intake.asked(question)
     let firstOutcome = intake.answered(question, .refused(Refusal(.notLeader, "not yet")))
@@ -436,7 +436,10 @@ struct ReplicaIntakeTests {
     let secondOutcome = intake.answered(question, agreed)
     #expect(secondOutcome)
     let thirdOutcome = intake.answered(question, agreed)
-    #expect(!thirdOutcome)
+    #expect(thirdOutcome)
+    intake.asked(question)
+    let outcomes = (0..<2).map { _ in intake.answered(question, .beginAt(Offset(100))) }
+    #expect(outcomes == [true, false])
   }
 
   @Test("gives credit back for what the replica holds")

@@ -388,6 +388,24 @@ struct FollowerTests {
     #expect(bench.handle(.timeElapsed).asked.map(\.logEndOffset) == [Offset(8)])
   }
 
+  @Test("the answer to a repeated question brings the high watermark, which the leader counts as told")
+  func agreedTwice() throws {
+    var bench = try Bench()
+    _ = try bench.receiveAsFollower(10)
+    _ = bench.assign(leader: 3, 7, isr: [1, 3])
+    _ = bench.answer(.agreed(highWatermark: Offset(6), logStartOffset: .zero))
+    #expect(
+      bench.answer(.agreed(highWatermark: Offset(10), logStartOffset: .zero)) == [.highWatermarkMoved(Offset(10))])
+  }
+
+  @Test("if the leader has not agreed to a repeated question, it sends nothing more, and is asked anew")
+  func notAgreedAgain() throws {
+    var bench = try Bench()
+    _ = bench.assign(leader: 2, 5, isr: [2])
+    _ = bench.agree()
+    #expect(bench.answer(.beginAt(Offset(100))).asked.map(\.logEndOffset) == [.zero])
+  }
+
   @Test("one in sync never cuts off what is acknowledged: its log is damaged, or its leader's")
   func inSyncAndDiverged() throws {
     var bench = try Bench()

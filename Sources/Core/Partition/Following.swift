@@ -68,7 +68,11 @@ extension Partition {
   mutating func leaderAnswered(
     _ position: ReplicaPosition, _ answer: FollowerAnswer, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    guard case .follower(var following) = role, case .asking(position, _) = following.stage else { return }
+    guard case .follower(var following) = role else { return }
+    if following.stage == .copying, position.leaderEpoch == following.epoch {
+      return leaderStartedOver(at: position, answer, moment, into: &effects)
+    }
+    guard case .asking(position, _) = following.stage else { return }
     switch answer {
     case .agreed(let highWatermark, let logStart):
       following.stage = .copying
@@ -94,6 +98,17 @@ extension Partition {
       // The metadata will name the new leader; until then, this one is asked again periodically.
       break
     }
+  }
+
+  /// Handles the answer to a question that was repeated because the first answer was slow. The leader has forgotten what it
+  /// was about to send, and goes on from there only if it has agreed again.
+  private mutating func leaderStartedOver(
+    at position: ReplicaPosition, _ answer: FollowerAnswer, _ moment: Moment, into effects: inout [PartitionEffect]
+  ) {
+    guard case .agreed(let highWatermark, let logStart) = answer, position.logEndOffset == log.logEndOffset else {
+      return askLeader(moment, into: &effects)
+    }
+    learn(highWatermark, logStart, into: &effects)
   }
 
   /// The refusal for a log that has lost acknowledged records. An in-sync replica agrees with its leader on everything

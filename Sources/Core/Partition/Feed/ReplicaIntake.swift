@@ -23,9 +23,10 @@ public struct ReplicaIntake: Sendable {
     taken = []
   }
 
-  /// Returns true if the answer is for the latest question. A refusal leaves the question open.
+  /// Returns true if the answer is for the latest question, or for a repetition of one that has been agreed to. A refusal
+  /// leaves the question open.
   public mutating func answered(_ position: ReplicaPosition, _ answer: FollowerAnswer) -> Bool {
-    guard question.value == position else { return false }
+    guard question.value == position else { return isOpen }
     switch answer {
     case .agreed:
       question = .none

@@ -113,9 +113,14 @@ final class LocalPartition {
   }
 
   private func change(to assignment: PartitionAssignment, as registration: BrokerEpoch) {
+    changeRole(by: .roleAssigned(assignment, as: registration))
+  }
+
+  /// Handles an event with which a leadership may begin or end.
+  private func changeRole(by event: PartitionEvent) {
     let old = state.leaderEpoch
     let now = wallClock()
-    let effects = take(.roleAssigned(assignment, as: registration), at: now)
+    let effects = take(event, at: now)
     let isOther = state.leaderEpoch != old
     // First clean up after the old role, then perform the effects of the new one.
     if isOther { lane.replication.forget(place) }
@@ -480,12 +485,13 @@ final class LocalPartition {
   /// The end of the range in which tombstones may be removed: all replicas that copy this log hold it.
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
+  /// A role that was assigned during the cut begins now.
   private func logCut(_ result: Result<Void, LogFailure>) {
     switch result {
-    case .success: handle(.logCut(log.ends))
+    case .success: changeRole(by: .logCut(log.ends))
     case .failure(let failure) where failure.isPassing:
       _ = refusal(failure)
-      handle(.cutPutOff(log.ends))
+      changeRole(by: .cutPutOff(log.ends))
     case .failure(let failure): fail(refusal(failure))
     }
   }
