@@ -86,14 +86,13 @@ extension Admin {
     }
   }
 
-  /// Throws unless all partitions exist. Waiting for a leader would hide that.
+  /// Throws for a partition that its topic does not have. Waiting for a leader would hide that.
   private func checkExistence(of partitions: [TopicPartition]) async throws {
-    for (topic, wanted) in Dictionary(grouping: partitions, by: \.topic).sorted(by: { $0.key < $1.key }) {
-      func missing(among count: Int) -> TopicPartition? { wanted.first { !(0..<count).contains(Int($0.partition)) } }
-      guard missing(among: try await cluster.resolve(topic).partitions.count) != nil else { continue }
-      // Partitions may have been added since the topic was looked up.
-      let count = try await describeTopics([topic]).first?.partitions.count ?? 0
-      guard let partition = missing(among: count) else { continue }
+    let counts = try await cluster.run(cluster.link) { link in
+      partitions.map { link.cache.topics[$0.topic]?.partitions.count }
+    }
+    for case (let partition, let count?) in zip(partitions, counts)
+    where !(0..<count).contains(Int(partition.partition)) {
       throw NewswireError(
         .partitionOutOfRange, "there is no partition \(partition): its topic has \(count), numbered from 0",
         metadata: ["partition_count": "\(count)"])
@@ -107,8 +106,9 @@ extension Admin {
       partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer
     )]
   ) async throws -> [TopicPartition: Answer] {
-    try await checkExistence(of: questions.keys.sorted())
-    let deadline = ContinuousClock.now + cluster.configuration.requestTimeout
+    for topic in Set(questions.keys.map(\.topic)).sorted() { _ = try await cluster.resolve(topic) }
+    let began = ContinuousClock.now
+    let deadline = began + cluster.configuration.requestTimeout
     let pause = RetryPause()
     var random = SystemRandom()
     var open = questions
@@ -123,10 +123,12 @@ extension Admin {
         guard let leader else { continue }
         let all: [(partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer)]
         do {
-          all = try await ask(leader, members.map { ($0.0, open[$0.0]!) }, min(patience, deadline - .now))
+          all = try await ask(leader, members.map { ($0.0, open[$0.0]!) }, patience)
         } catch let error as NewswireError where error.isRetriable || error.reason == .deadlineExceeded {
           // The leader may have changed.
-          if error.reason == .deadlineExceeded { patience = min(patience * 2, cluster.configuration.requestTimeout) }
+          if error.reason == .deadlineExceeded {
+            patience = min(patience * 2, max(deadline - .now, Self.leaderPatience))
+          }
           failure = error
           continue
         }
@@ -141,6 +143,8 @@ extension Admin {
         }
       }
       guard !open.isEmpty else { break }
+      // New partitions take a moment to become known.
+      if .now - began > cluster.configuration.unknownTopicPatience { try await checkExistence(of: open.keys.sorted()) }
       attempt += 1
       let delay = pause.delay(attempt: attempt, using: &random)
       guard .now + delay < deadline else { throw failure }

@@ -5,6 +5,7 @@ internal import Synchronization
 /// one.
 final class FolderReserve: Sendable {
   private static let byteCount = 1 << 20
+  private static let blockBytes = 4 << 10
   private let file: String
   private let kept = Atomic<Bool>(false)
   /// Held while the file is created or removed.
@@ -12,19 +13,25 @@ final class FolderReserve: Sendable {
 
   init(in folder: String) { file = folder + "/reserve" }
 
-  /// True if the space is reserved. Does not access the disk, so event loops may ask.
+  /// True if all of the space is reserved. Does not access the disk, so event loops may ask.
   var isKept: Bool { kept.load(ordering: .relaxed) }
 
   /// Reserves the space, if the disk has it.
-  func keep() { change.withLock { _ in keepNow() } }
+  func keep() { change.withLock { _ in reserve(atLeast: Self.byteCount) } }
 
-  private func keepNow() {
+  /// Reserves as much as is left of the space. A part is enough for most manifests.
+  func keepRest() { change.withLock { _ in reserve(atLeast: Self.blockBytes) } }
+
+  private func reserve(atLeast least: Int) {
     let descriptor = open(file, O_CREAT | O_WRONLY | O_CLOEXEC, 0o640)
     guard descriptor >= 0 else { return }
-    let isThere = posix_fallocate(descriptor, 0, off_t(Self.byteCount)) == 0
-    if !isThere { unlink(file) }
-    close(descriptor)
-    kept.store(isThere, ordering: .relaxed)
+    defer { close(descriptor) }
+    let before = max(lseek(descriptor, 0, SEEK_END), 0)
+    let sizes = sequence(first: Self.byteCount) { $0 > least ? $0 / 2 : nil }
+    let size = sizes.first { posix_fallocate(descriptor, 0, $0) == 0 } ?? 0
+    // An attempt that fails may keep what it has got.
+    if max(size, before) == 0 { unlink(file) } else { ftruncate(descriptor, max(size, before)) }
+    kept.store(size == Self.byteCount, ordering: .relaxed)
   }
 
   /// Frees the space for the next write.

@@ -273,7 +273,7 @@ final class LogWriter: @unchecked Sendable {
   }
 
   /// Takes the folder's reserve back if this log has needed it, before writes use up its space.
-  func restoreReserve() { if exchange(&owesReserve, with: false), !files.reserve.isKept { files.reserve.keep() } }
+  func restoreReserve() { if exchange(&owesReserve, with: false), !files.reserve.isKept { files.reserve.keepRest() } }
 
   /// Starts reading the block that the collected writes continue, if it may have left the page cache. The write would
   /// wait for it, and so would those of the other logs, one after another.

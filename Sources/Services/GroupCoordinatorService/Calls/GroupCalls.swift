@@ -54,7 +54,9 @@ struct GroupCalls: Sendable {
       }
     }
     router.unary(API.GroupCoordinator.resetOffsets, isCostly: true) { [self] request, context in
-      try await onOwner(of: request.group, API.GroupCoordinator.resetOffsets, request, context) { shard in
+      try await onOwner(
+        of: request.group, API.GroupCoordinator.resetOffsets, request, context, mayRepeat: request.mayRepeat
+      ) { shard in
         try await resetOffsets(request, context, shard)
       }
     }

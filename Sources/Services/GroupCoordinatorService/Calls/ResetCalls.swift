@@ -28,8 +28,13 @@ extension GroupCalls {
     let resets = targets.compactMap { target in
       (try? target.offset.get()).map { OffsetReset(place: target.place, offset: $0) }
     }
-    let question = GroupRequest.resetOffsets(group, resets, validateOnly: request.validateOnly)
-    guard case .offsetsReset(let results) = try await ask(question, shard) else { preconditionFailure() }
+    let reply: GroupReply
+    do {
+      reply = try await ask(.resetOffsets(group, resets, validateOnly: request.validateOnly), shard)
+    } catch let refusal as Refusal where request.shifts && CallRouting.isPassing(refusal) {
+      throw Refusal(.outcomeUnknown, "the offsets may or may not have been shifted: \(refusal.message)")
+    }
+    guard case .offsetsReset(let results) = reply else { preconditionFailure() }
     let failed = targets.compactMap { target -> API.ResetOffset? in
       guard case .failure(let refusal) = target.offset else { return nil }
       return answer(target.place, old: committed[target.place], .failure(refusal))
@@ -104,5 +109,16 @@ extension GroupCalls {
       }
       return (place, offset)
     }
+  }
+}
+
+extension NewswireV1.ResetOffsetsRequest {
+  /// True if a second attempt would not give the same offsets as the first.
+  fileprivate var shifts: Bool { if case .shift = to { !validateOnly } else { false } }
+
+  /// True if the request may be sent to the group's owner again after `error`.
+  @Sendable func mayRepeat(after error: any Error) -> Bool {
+    if shifts, let status = error as? Status, status.refusal == nil, !status.isUnprocessed { return false }
+    return CallRouting.isPassing(error)
   }
 }
