@@ -85,6 +85,15 @@ struct CompactionPlanTests {
     #expect(isDue(host))
   }
 
+  @Test("a batch that is larger than a segment is compacted without waiting for the next one")
+  func oversized() throws {
+    let host = try SimulatedHost(CompactionTests.configuration(segmentBytes: 100))
+    try host.append(keyed(Array(repeating: ("k", "v"), count: 20)))
+    host.ask { log, effects in log.rollForCompaction(now: host.now, into: &effects) }
+    try host.perform()
+    #expect(isDue(host))
+  }
+
   @Test("a key that is written once expires, although others are written and compacted all the time")
   func expiry() throws {
     var rules = CompactionTests.configuration(segmentBytes: 1 << 20)

@@ -100,6 +100,14 @@ struct RemovalTests {
     #expect(host.log.logStartOffset == .zero && host.log.logEndOffset == Offset(8))
   }
 
+  @Test("a retention of no bytes takes the active segment too")
+  func everything() throws {
+    host.disk.bytesMax = .max
+    retain(batches: 0)
+    try host.perform()
+    #expect(filesCount == 1 && host.log.logStartOffset == Offset(8))
+  }
+
   @Test("a cut that removes nothing gets the reserve too")
   func stalledCut() throws {
     let point = try host.log.cutLookUp(to: Offset(7)).perform(on: host.disk)

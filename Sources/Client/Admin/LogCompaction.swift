@@ -14,13 +14,15 @@ public struct LogCompaction: Hashable, Sendable {
     public let targetEndOffset: Int64
     /// The size in bytes of the segments read in one pass.
     public let passBytes: Int64
+    /// How many of them were not compacted yet when the pass began.
+    public let passDirtyBytes: Int64
     /// The number of bytes read so far. The part that was not yet compacted is read twice.
     public let readBytes: Int64
     /// The size in bytes of the segments written.
     public let writtenBytes: Int64
     /// The size in bytes of the segments that were replaced.
     public let replacedBytes: Int64
-    /// The number of records examined.
+    /// The number of records examined; again in each pass.
     public let recordCount: Int64
     /// The number of records removed.
     public let removedCount: Int64
@@ -48,7 +50,8 @@ public struct LogCompaction: Hashable, Sendable {
     run = message.run.map { run in
       Run(
         startedMs: run.startedMs, endedMs: run.endedMs == 0 ? nil : run.endedMs, passes: run.passes,
-        targetEndOffset: run.targetEndOffset, passBytes: run.passBytes, readBytes: run.readBytes,
+        targetEndOffset: run.targetEndOffset, passBytes: run.passBytes, passDirtyBytes: run.passDirtyBytes,
+        readBytes: run.readBytes,
         writtenBytes: run.writtenBytes, replacedBytes: run.replacedBytes, recordCount: run.recordCount,
         removedCount: run.removedCount, error: run.error.map { NewswireError($0) })
     }

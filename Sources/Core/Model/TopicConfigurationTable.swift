@@ -121,11 +121,11 @@ extension TopicConfigurationKey {
     case .segmentBytes:
       Entry(
         kind: .integer(1024...Int64(Int32.max)), unit: "bytes", defaultValue: "1073741824",
-        meaning: "the size at which the log starts a new segment file")
+        meaning: "the size at which the log starts a new segment file; a larger batch gets one of its own")
     case .segmentAge:
       Entry(
         kind: .integer(1...Int64.max / 1_000_000), unit: "milliseconds", defaultValue: "604800000",
-        meaning: "the age at which the log starts a new segment file")
+        meaning: "the age at which the log starts a new segment file, by the broker's clock")
     }
   }
 }

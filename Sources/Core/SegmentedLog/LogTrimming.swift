@@ -53,7 +53,7 @@ extension SegmentedLog {
       let age = agedFrom(segmentAt: index) ?? now
       let isTooOld = configuration.retentionAge.map { now.rawValue &- age.rawValue > $0.milliseconds } ?? false
       left -= segments[index].sizeInBytes
-      let isTooMuch = configuration.retentionBytes.map { left >= $0 && !isActive } ?? false
+      let isTooMuch = configuration.retentionBytes.map { left >= $0 } ?? false
       guard isTooOld || isTooMuch else { break }
       count += 1
     }

@@ -26,6 +26,8 @@ public struct CompactionPlan: Sendable {
   let dirtyStart: Offset
   /// The exclusive end of the pass. Later records are ignored and stay unchanged.
   public let dirtyEnd: Offset
+  /// About how many bytes lie between the two. The pass reads them twice.
+  public let dirtyBytes: Int
   /// Tombstones from this offset on are kept even if expired, because a replica copying this log has not reached them.
   /// Nil if no such replica is known.
   let tombstonesEnd: Offset?
@@ -151,17 +153,18 @@ extension SegmentedLog {
     plannedCleaning = cleaned.lastCleaning + UInt32(parts.count)
     return CompactionPlan(
       parts: parts, logStartOffset: logStartOffset, dirtyStart: cleaned.cleanedEnd, dirtyEnd: end,
-      tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers.unpacked(), rules: rules,
+      dirtyBytes: debt.dirtyBytes, tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers.unpacked(),
+      rules: rules,
       retentionAge: configuration.retentionAge, segmentBytesMax: configuration.segmentBytesMax,
       indexBytesMax: configuration.indexBytesMax, indexIntervalBytes: configuration.indexIntervalBytes,
       lastCleaning: cleaned.lastCleaning, version: version, plannedAt: now)
   }
 
-  /// Closes the active segment of a compacted log once it is old enough, even if nothing is being appended.
+  /// Closes the active segment of a compacted log once it is overfull or old enough, even if nothing is being appended.
   public mutating func rollForCompaction(now: Timestamp, into effects: inout [LogEffect]) {
-    guard state == .open, configuration.compaction != nil, end.position > 0,
-      now.rawValue &- segments[segments.count - 1].createdAt.rawValue >= configuration.rollAge.milliseconds
-    else { return }
+    guard state == .open, configuration.compaction != nil, end.position > 0 else { return }
+    let age = now.rawValue &- segments[segments.count - 1].createdAt.rawValue
+    guard end.position > configuration.segmentBytesMax || age >= configuration.rollAge.milliseconds else { return }
     roll(now: now, into: &effects)
   }
 }

@@ -1,12 +1,14 @@
+internal import Model
 internal import NewswireClient
+internal import Runtime
 
 /// Describes how far replicas have been compacted.
 enum CompactionWords {
   static func text(_ replicas: [Int32: LogDescription]) -> String {
-    byBroker(replicas.compactMapValues { $0.compaction.map(text) })
+    byBroker(replicas.compactMapValues { $0.compaction.map { text($0) } })
   }
 
-  static func text(_ compaction: LogCompaction) -> String {
+  static func text(_ compaction: LogCompaction, now: Int64 = wallClock().rawValue) -> String {
     let rest = "cleaned to \(compaction.cleanedEndOffset), \(percent(compaction.dirtyRatio)) dirty"
     guard let run = compaction.run else { return rest }
     if let error = run.error { return "\(rest); last cleaning failed: \(error.message)" }
@@ -14,7 +16,7 @@ enum CompactionWords {
       // The bytes read add up over all passes, whose number is not known in advance.
       guard run.passes == 0 else { return "\(rest); cleaning to \(run.targetEndOffset), pass \(run.passes + 1)" }
       // Dirty data is read twice: first to collect the keys, then to clean it.
-      let all = Double(run.passBytes + compaction.dirtyBytes)
+      let all = Double(run.passBytes + run.passDirtyBytes)
       let done = all > 0 ? min(1, Double(run.readBytes) / all) : 0
       return "\(rest); cleaning to \(run.targetEndOffset), \(percent(done)) done"
     }
@@ -22,8 +24,10 @@ enum CompactionWords {
       return "\(rest); last cleaning was interrupted"
     }
     let seconds = Double(max(0, ended - run.startedMs)) / 1000
-    return "\(rest); last cleaning removed \(run.removedCount) of \(run.recordCount) records in "
-      + "\(Double(Int(seconds * 10)) / 10) s"
+    // Each pass counts the records again.
+    let removed = run.passes == 1 ? "of \(run.recordCount) records in" : "records in \(run.passes) passes and"
+    return "\(rest); last cleaning removed \(run.removedCount) \(removed) \(Double(Int(seconds * 10)) / 10) s, "
+      + "\(ageText(now - ended)) ago"
   }
 
   private static func percent(_ part: Double) -> String { "\(Int(max(0, min(1, part)) * 100 + 0.5))%" }
@@ -45,6 +49,7 @@ enum CompactionWords {
     [
       "started_ms": JSON(run.startedMs), "ended_ms": JSON(run.endedMs), "passes": JSON(run.passes),
       "target_end_offset": JSON(run.targetEndOffset), "pass_bytes": JSON(run.passBytes),
+      "pass_dirty_bytes": JSON(run.passDirtyBytes),
       "read_bytes": JSON(run.readBytes), "written_bytes": JSON(run.writtenBytes),
       "replaced_bytes": JSON(run.replacedBytes), "record_count": JSON(run.recordCount),
       "removed_count": JSON(run.removedCount), "error": JSON(run.error?.message),

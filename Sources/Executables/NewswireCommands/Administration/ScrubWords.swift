@@ -15,16 +15,9 @@ enum ScrubWords {
       let part = log.sizeBytes > 0 ? min(1, Double(scrub.readBytes) / Double(log.sizeBytes)) : 1
       parts.append("\(Int(part * 100))% read")
     }
-    if let ended = scrub.endedMs { parts.append("\(age(now - ended)) ago") }
+    if let ended = scrub.endedMs { parts.append("\(ageText(now - ended)) ago") }
     if scrub.mendedCount > 0 { parts.append("\(scrub.mendedCount) files repaired") }
     return parts.isEmpty ? "not yet" : parts.joined(separator: ", ")
-  }
-
-  private static func age(_ milliseconds: Int64) -> String {
-    let seconds = max(0, milliseconds / 1000)
-    let units: [(Int64, String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
-    for (length, unit) in units where seconds >= 2 * length { return "\(seconds / length) \(unit)" }
-    return "\(seconds) s"
   }
 
   static func json(_ replicas: [Int32: LogDescription]) -> JSON {

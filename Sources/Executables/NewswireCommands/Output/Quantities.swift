@@ -29,3 +29,11 @@ func shown(_ value: (some CustomStringConvertible)?) -> String {
 func numbersText(_ numbers: [Int32]) -> String {
   numbers.isEmpty ? absent : numbers.map { "\($0)" }.joined(separator: ",")
 }
+
+/// An age in whole units, of which it has at least two, unless they are seconds.
+func ageText(_ milliseconds: Int64) -> String {
+  let seconds = max(0, milliseconds / 1000)
+  let units: [(Int64, String)] = [(86_400, "d"), (3600, "h"), (60, "min")]
+  for (length, unit) in units where seconds >= 2 * length { return "\(seconds / length) \(unit)" }
+  return "\(seconds) s"
+}

@@ -14,6 +14,8 @@ public struct CompactionRun: Hashable, Sendable {
   public var targetEnd = Offset.zero
   /// The size of the segments in the current pass.
   public var passBytes = 0
+  /// How many of them were dirty when the pass began.
+  public var passDirtyBytes = 0
   /// The number of bytes read so far. The dirty part is read twice.
   public var readBytes = 0
   /// The size of the new segments.
@@ -116,7 +118,7 @@ extension PartitionLog {
     else { return nil }
     var run = run
     run.targetEnd = target ?? plan.dirtyEnd
-    run.passBytes = plan.sizeInBytes
+    (run.passBytes, run.passDirtyBytes) = (plan.sizeInBytes, plan.dirtyBytes)
     compaction.run = run
     let breakOff = compaction.breakOff ?? Latch()
     compaction.breakOff = breakOff

@@ -282,12 +282,14 @@ extension NewswireV1 {
     public var writtenBytes: Int64 = 0
     /// The size of the segments that they replaced.
     public var replacedBytes: Int64 = 0
-    /// The number of records examined.
+    /// The number of records examined; again in each pass.
     public var recordCount: Int64 = 0
     /// The number of records removed.
     public var removedCount: Int64 = 0
     /// Why it failed; absent if it did not. It will be retried.
     public var error: NewswireV1.ErrorDetail? = nil
+    /// How many of `pass_bytes` were not clean when the pass began.
+    public var passDirtyBytes: Int64 = 0
 
     /// The message with every field at its default.
     public init() {}
@@ -304,7 +306,8 @@ extension NewswireV1 {
       replacedBytes: Int64 = 0,
       recordCount: Int64 = 0,
       removedCount: Int64 = 0,
-      error: NewswireV1.ErrorDetail? = nil
+      error: NewswireV1.ErrorDetail? = nil,
+      passDirtyBytes: Int64 = 0
     ) {
       self.startedMs = startedMs
       self.endedMs = endedMs
@@ -317,6 +320,7 @@ extension NewswireV1 {
       self.recordCount = recordCount
       self.removedCount = removedCount
       self.error = error
+      self.passDirtyBytes = passDirtyBytes
     }
   }
 }
@@ -587,6 +591,7 @@ extension NewswireV1.CompactionRun: WireMessage {
     self.recordCount = wire.pointee.record_count
     self.removedCount = wire.pointee.removed_count
     self.error = wire.pointee.error.map { .init(wire: $0) }
+    self.passDirtyBytes = wire.pointee.pass_dirty_bytes
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CompactionRun>, in arena: Arena) {
@@ -602,5 +607,6 @@ extension NewswireV1.CompactionRun: WireMessage {
     wire.pointee.record_count = self.recordCount
     wire.pointee.removed_count = self.removedCount
     if let message = self.error { wire.pointee.error = arena.message(message) }
+    wire.pointee.pass_dirty_bytes = self.passDirtyBytes
   }
 }

@@ -113,7 +113,7 @@ extension NewswireV1.CompactionRun {
       targetEndOffset: run.targetEnd.rawValue, passBytes: Int64(run.passBytes), readBytes: Int64(run.readBytes),
       writtenBytes: Int64(run.writtenBytes), replacedBytes: Int64(run.replacedBytes),
       recordCount: Int64(run.recordsCount), removedCount: Int64(run.removedCount),
-      error: run.failure.map { NewswireV1.ErrorDetail($0.refusal(place)) })
+      error: run.failure.map { NewswireV1.ErrorDetail($0.refusal(place)) }, passDirtyBytes: Int64(run.passDirtyBytes))
   }
 }
 

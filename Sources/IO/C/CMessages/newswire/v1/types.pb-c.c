@@ -1046,7 +1046,7 @@ const ProtobufCMessageDescriptor newswire__v1__log_scrub__descriptor =
   (ProtobufCMessageInit) newswire__v1__log_scrub__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__compaction_run__field_descriptors[11] =
+static const ProtobufCFieldDescriptor newswire__v1__compaction_run__field_descriptors[12] =
 {
   {
     "started_ms",
@@ -1180,11 +1180,24 @@ static const ProtobufCFieldDescriptor newswire__v1__compaction_run__field_descri
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "pass_dirty_bytes",
+    12,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__CompactionRun, pass_dirty_bytes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__compaction_run__field_indices_by_name[] = {
   1,   /* field[1] = ended_ms */
   10,   /* field[10] = error */
   4,   /* field[4] = pass_bytes */
+  11,   /* field[11] = pass_dirty_bytes */
   2,   /* field[2] = passes */
   5,   /* field[5] = read_bytes */
   8,   /* field[8] = record_count */
@@ -1197,7 +1210,7 @@ static const unsigned newswire__v1__compaction_run__field_indices_by_name[] = {
 static const ProtobufCIntRange newswire__v1__compaction_run__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor newswire__v1__compaction_run__descriptor =
 {
@@ -1207,7 +1220,7 @@ const ProtobufCMessageDescriptor newswire__v1__compaction_run__descriptor =
   "Newswire__V1__CompactionRun",
   "newswire.v1",
   sizeof(Newswire__V1__CompactionRun),
-  11,
+  12,
   newswire__v1__compaction_run__field_descriptors,
   newswire__v1__compaction_run__field_indices_by_name,
   1,  newswire__v1__compaction_run__number_ranges,

@@ -200,10 +200,11 @@ struct  Newswire__V1__CompactionRun
   int64_t record_count;
   int64_t removed_count;
   Newswire__V1__ErrorDetail *error;
+  int64_t pass_dirty_bytes;
 };
 #define NEWSWIRE__V1__COMPACTION_RUN__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__compaction_run__descriptor) \
-    , 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL }
+    , 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL, 0 }
 
 
 /* Newswire__V1__Record methods */
