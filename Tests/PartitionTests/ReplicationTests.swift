@@ -430,6 +430,17 @@ struct FollowerTests {
       bench.handle(.logCut(ends(100, 100, 100, start: 100))).asked.map(\.logEndOffset) == [Offset(100)])
   }
 
+  @Test("one that has begun anew tells what it holds after each agreement, as its question alone does not count")
+  func tellsAfterBeginningAnew() throws {
+    var bench = try Bench()
+    _ = bench.assign(leader: 2, 5, isr: [2])
+    _ = bench.answer(.beginAt(Offset(100)))
+    _ = bench.handle(.logCut(ends(100, 100, 100, start: 100)))
+    #expect(
+      bench.agree() == [.tellLeader(BrokerID(2), leaderEpoch: LeaderEpoch(5), held: Offset(100), logStart: Offset(100))]
+    )
+  }
+
   @Test("one that begins anew holds nothing, where the new log begins or before, until that is on its disk")
   func beginsAnewUnwritten() throws {
     for flush in ["disk", "os"] {

@@ -30,6 +30,8 @@ public struct Following: Hashable, Sendable {
   var toldLogStart = Offset.zero
   /// The log start last requested from the log.
   var askedLogStart = Offset.zero
+  /// True if the log has been emptied under this leader.
+  var hasBegunAnew = false
 
   /// How long to wait for the leader's answer before asking again.
   static let askingPatience = Duration.milliseconds(500)
@@ -76,6 +78,8 @@ extension Partition {
     switch answer {
     case .agreed(let highWatermark, let logStart):
       following.stage = .copying
+      // The leader doubts the questions of a replica that it has told to begin anew.
+      if following.hasBegunAnew, held > .zero { following.toldHeld = nil }
       role = .follower(following)
       learn(highWatermark, logStart, into: &effects)
       tellHeld(into: &effects)
@@ -126,6 +130,7 @@ extension Partition {
   ) {
     var following = following
     following.stage = .cutting
+    following.hasBegunAnew = true
     following.highWatermark = min(following.highWatermark, offset)
     role = .follower(following)
     isCutting = true

@@ -23,6 +23,9 @@ public struct ReplicaIntake: Sendable {
     taken = []
   }
 
+  /// True if the latest question was about `position`, and is still open.
+  public func awaits(_ position: ReplicaPosition) -> Bool { question.value == position }
+
   /// Returns true if the answer is for the latest question, or for a repetition of one that has been agreed to. A refusal
   /// leaves the question open.
   public mutating func answered(_ position: ReplicaPosition, _ answer: FollowerAnswer) -> Bool {

@@ -30,6 +30,8 @@ final class LeaderLink: DeferredWork {
     let topicID: [UInt8]
     var intake = ReplicaIntake()
     var isSalvaging = false
+    /// The credit granted with the question, while that or its answer is on its way.
+    var askingCredit: Int32?
 
     init(_ partition: LocalPartition) {
       self.partition = partition
@@ -72,6 +74,7 @@ final class LeaderLink: DeferredWork {
   func ask(_ position: ReplicaPosition, for partition: LocalPartition) {
     let place = partition.place
     let follower = followers[place] ?? Follower(partition)
+    if !follower.intake.awaits(position) { follower.askingCredit = nil }
     follower.intake.asked(position)
     followers[place] = follower
     if own != position.replica {
@@ -79,8 +82,13 @@ final class LeaderLink: DeferredWork {
       shut()
     }
     guard case .open = state else { return open() }
+    let credit = partition.awaitsRoom ? 0 : Int32(ReplicaIntake.creditBytes)
+    // A call loses no message. The answer waits behind other partitions' batches, and for each repetition the leader would
+    // send this one's again.
+    guard follower.askingCredit != credit else { return }
+    follower.askingCredit = credit
     tellings[place] = nil
-    say(position.wire(place, creditBytes: partition.awaitsRoom ? 0 : ReplicaIntake.creditBytes))
+    say(position.wire(place, creditBytes: Int(credit)))
   }
 
   func tell(_ epoch: LeaderEpoch, _ held: Offset, _ logStart: Offset, for place: TopicPartition) {
@@ -195,7 +203,10 @@ final class LeaderLink: DeferredWork {
   func connected(_ stream: LeaderStream) {
     guard case .opening(let current) = state, current === stream else { return }
     state = .open(stream, since: lane.loop.now)
-    for (_, follower) in followers.sorted(by: { $0.key < $1.key }) { follower.partition.leaderConnected(leader) }
+    for (_, follower) in followers.sorted(by: { $0.key < $1.key }) {
+      follower.askingCredit = nil
+      follower.partition.leaderConnected(leader)
+    }
   }
 
   func closed(_ stream: LeaderStream, _ status: Status) {
@@ -239,6 +250,7 @@ final class LeaderLink: DeferredWork {
     do throws(MalformedDelivery) {
       if let (position, answer) = try message.answer(to: own) {
         guard follower.intake.answered(position, answer) else { return }
+        follower.askingCredit = nil
         return partition.leaderAnswered(position, answer)
       }
       let delivery = try Delivery(message).following(on: partition.log.logEndOffset)
