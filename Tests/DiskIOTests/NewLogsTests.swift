@@ -78,6 +78,24 @@ struct NewLogsTests {
     #expect(folder.hasHeld(Workbench.partition(1)) && !folder.hasHeld(Workbench.partition(0)))
   }
 
+  @Test("the list of replicas survives a flipped bit in one half, and later one in the other")
+  func rottedList() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (first, file) = (try bench.folder(), URL(fileURLWithPath: "\(bench.path)/replicas"))
+    _ = openAll(first)
+    first.release()
+    try FileManager.default.removeItem(atPath: "\(bench.path)/\(Workbench.partition(0))")
+    for half in 0...1 {
+      var bytes = try Data(contentsOf: file)
+      bytes[half * bytes.count / 2 + 30] ^= 1
+      try bytes.write(to: file)
+      let folder = try bench.folder()
+      #expect(folder.hasHeld(Workbench.partition(0)))
+      folder.release()
+    }
+  }
+
   /// Creates the logs with an injected fault. Returns the number of calls that it could have affected.
   private func make(_ kind: Fault.Kind, after skipped: Int, _ places: inout Set<String>) throws -> Int {
     let bench = try Workbench()

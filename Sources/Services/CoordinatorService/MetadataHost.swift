@@ -63,6 +63,8 @@ final class MetadataHost {
     let cluster = ClusterIdentity(id: UUID128(random: &random), name: clusterName)
     handle(.activated(registration, newCluster: cluster))
     if isFromBackup { recover() }
+    // On a full disk, nothing may be committed that would lead to it.
+    ensureConsumerOffsets()
   }
 
   /// Called when the metadata turns out to be older than what the cluster has acted on.

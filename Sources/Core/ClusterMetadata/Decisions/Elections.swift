@@ -69,7 +69,9 @@ extension Draft {
     let withRoom = best.first { !isLost($0, state) }
     guard let winner = withRoom ?? best.first ?? beginner(of: state) else {
       throw Refusal(
-        .leaderNotAvailable, "no replica of \(name(place)) is alive: its brokers are \(state.replicas.map(\.broker))")
+        .leaderNotAvailable,
+        "no replica of \(name(place)) is alive and can be opened: see the logs of brokers \(state.replicas.map(\.broker))"
+      )
     }
     let passedOver = state.members.filter { $0 != winner }
     if !validateOnly {

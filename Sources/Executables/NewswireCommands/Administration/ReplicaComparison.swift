@@ -14,7 +14,7 @@ struct ReplicaComparison: Sendable {
     /// Different from this offset on.
     case differs(from: Int64)
     /// Damaged from this offset on: the data does not match its checksum.
-    case damaged(from: Int64, String)
+    case damaged(from: Int64?, String)
     /// Not available for comparison.
     case absent(String)
   }

@@ -70,7 +70,9 @@ enum VerifyCommand {
         let began = ContinuousClock.now
         do {
           if let log = try await client.admin.describeLog(of: id, broker: broker, timeout: patience) {
-            if let error = log.error { absent[broker] = .absent("out of service: \(error)") }
+            absent[broker] = log.error.map {
+              $0.reason == .dataCorrupt ? .damaged(from: nil, $0.message) : .absent("out of service: \($0)")
+            }
             logs[broker] = log
           } else {
             absent[broker] = .absent("broker \(broker) has no replica yet")
@@ -191,7 +193,7 @@ struct ReplicaReport: Sendable {
     case .equal: "equal"
     case .behind(let end): "behind: ends at offset \(end)"
     case .differs(let offset): "DIFFERS from offset \(offset)"
-    case .damaged(let offset, let finding): "DAMAGED at offset \(offset): \(finding)"
+    case .damaged(let offset, let finding): "DAMAGED\(offset.map { " at offset \($0)" } ?? ""): \(finding)"
     case .absent(let why): "not compared: \(why)"
     case nil: "not compared"
     }

@@ -170,7 +170,7 @@ struct BenchOptions: Sendable {
   private static func load(_ arguments: Arguments, rate: Int) throws -> LoadKind {
     guard arguments.contains(oneAtATimeFlag) else { return rate == 0 ? .unpaced : .paced(Double(rate)) }
     guard rate == 0 else {
-      throw UsageError("--one-at-a-time is paced by acknowledgements and cannot keep a rate; drop it or --rate")
+      throw UsageError("--one-at-a-time is paced by acknowledgements and cannot keep a rate; drop it, or give --rate 0")
     }
     return .oneAtATime
   }

@@ -14,7 +14,7 @@ final class ReplicaList: Sendable {
 
   private let folder: String
   private let replicas = Mutex<Set<TopicPartition>>([])
-  /// The number of replicas in the file.
+  /// The number of replicas in the file; -1 if it is not whole.
   private let writtenCount = Atomic(0)
   /// Held while the file is written. Others only need `replicas`, and never wait for the disk.
   private let writing = Mutex(())
@@ -27,7 +27,8 @@ final class ReplicaList: Sendable {
     let bytes = try SystemCalls.contents("\(folder)/\(Self.name)", bytesMax: Self.bytesMax)
     let listed = Set(bytes.flatMap { try? Self.decode($0) } ?? [])
     replicas.withLock { $0 = listed }
-    writtenCount.store(listed.count, ordering: .relaxed)
+    // A copy that has rotted is mended.
+    writtenCount.store(bytes.map { $0 == Self.encode(listed) } == false ? -1 : listed.count, ordering: .relaxed)
     do throws(LogFailure) { try add(present) } catch {
       // On a full disk, the next start tries again.
       guard error.isPassing else { throw error }
@@ -63,11 +64,11 @@ final class ReplicaList: Sendable {
       body += replica.topic.bytes
       body.appendBigEndian(replica.partition.rawValue)
     }
-    return SealedFile.seal(kind: kind, version: 1, body: body)
+    return SealedFile.sealTwice(kind: kind, version: 1, body: body)
   }
 
   private static func decode(_ bytes: [UInt8]) throws(LogFailure) -> [TopicPartition] {
-    let (_, body) = try SealedFile.open(bytes, kind: kind, versionMax: 1, name: name)
+    let (_, body) = try SealedFile.openEither(bytes, kind: kind, versionMax: 1, name: name)
     var reader = BodyReader(body, name: name)
     var replicas: [TopicPartition] = []
     for _ in 0..<body.count / 20 {
