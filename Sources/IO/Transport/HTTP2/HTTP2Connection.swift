@@ -37,6 +37,8 @@ struct HTTP2ConnectionOptions: Sendable {
 final class HTTP2Connection {
   /// Identifies the ping that accompanies a shutdown notice.
   private static let drainPing: UInt64 = 0x6e77_6472_6169_6e00
+  /// How long a server stays silent while a large message is arriving.
+  private static let silenceMax = Duration.seconds(1)
   private static let keepalivePing: UInt64 = 0x6e77_616c_6976_6500
   /// How long to wait for the peer to receive a shutdown notice.
   private static let drainNotice = Duration.seconds(1)
@@ -57,6 +59,7 @@ final class HTTP2Connection {
   private var owner: (any HTTP2ConnectionOwner)?
   private let options: HTTP2ConnectionOptions
   private var handshakeTimer: LoopTimer?
+  private var lastSent = Instant(0)
   private var keepaliveTimer: LoopTimer?
   private var pingTimer: LoopTimer?
   private var drainTimer: LoopTimer?
@@ -169,10 +172,19 @@ extension HTTP2Connection: TLSConnectionDelegate {
 
   func plaintextReceived(_ bytes: UnsafeRawBufferPointer) -> Bool {
     lastReceived = loop.now
+    // On a slow link, the client's ping waits behind its requests, and nothing is answered before one is complete.
+    if lastReceived - lastSent >= Self.silenceMax, session.role == .server, session.placeForData != nil {
+      lastSent = lastReceived
+      ping()
+    }
     return session.receive(bytes, at: lastReceived)
   }
 
-  func fillPlaintext(_ buffer: UnsafeMutableRawBufferPointer) -> Int { session.fill(buffer) }
+  func fillPlaintext(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
+    let count = session.fill(buffer)
+    if count > 0 { lastSent = loop.now }
+    return count
+  }
 
   var isFinished: Bool { session.isFinished }
 

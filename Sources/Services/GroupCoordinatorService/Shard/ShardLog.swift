@@ -26,7 +26,7 @@ struct ShardWriter: Hashable, Sendable {
 struct ShardLog: Sendable {
   private typealias API = NewswireV1
   private static let callTimeout = Duration.seconds(10)
-  private static let readBytes: Int32 = 1 << 20
+  private static let readBytes: ClosedRange<Int32> = (64 << 10)...(1 << 20)
   /// The maximum size of a batch. The topic does not accept much larger ones.
   private static let batchBytesMax = 900 << 10
 
@@ -89,13 +89,9 @@ struct ShardLog: Sendable {
   /// Reads all records before `end` in order, and passes them to `body` in chunks.
   func replay(before end: Offset, _ body: ([GroupRecord]) async throws -> Void) async throws {
     var next: Int64 = 0
+    var bytesMax = Self.readBytes.upperBound
     while next < end.rawValue {
-      let (topic, channel) = try route()
-      let partition = API.FetchPartition(
-        topicID: topic.bytes, partition: shard.rawValue, offset: next, maxBytes: Self.readBytes)
-      let response = try await channel.unary(
-        NewswireV1.Broker.fetch, API.FetchRequest(partitions: [partition], form: .batches),
-        options: CallOptions(timeout: Self.callTimeout, waitForReady: true))
+      let response = try await fetch(from: next, bytesMax: &bytesMax)
       guard let fetched = response.partitions.first else {
         throw Refusal(.internal, "the answer to a fetch names no partition")
       }
@@ -113,6 +109,23 @@ struct ShardLog: Sendable {
       }
       try await body(try records(in: batches, from: Offset(next), before: end))
       next = fetched.nextOffset
+    }
+  }
+
+  /// Reads less at a time when a call runs out of time: all shards load at once, and may share a slow link.
+  private func fetch(from offset: Int64, bytesMax: inout Int32) async throws -> NewswireV1.FetchResponse {
+    while true {
+      let (topic, channel) = try route()
+      let partition = API.FetchPartition(
+        topicID: topic.bytes, partition: shard.rawValue, offset: offset, maxBytes: bytesMax)
+      do {
+        return try await channel.unary(
+          NewswireV1.Broker.fetch, API.FetchRequest(partitions: [partition], form: .batches),
+          options: CallOptions(timeout: Self.callTimeout, waitForReady: true))
+      } catch {
+        guard error.code == .deadlineExceeded, bytesMax > Self.readBytes.lowerBound else { throw error }
+        bytesMax /= 4
+      }
     }
   }
 
