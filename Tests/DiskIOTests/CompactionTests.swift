@@ -89,6 +89,7 @@ struct CompactionTests {
     let compactor = Self.compactor()
     let run = try await Self.compact(log, by: compactor)
     #expect(run.failure == nil && run.passes == 1 && run.removedCount > 0)
+    #expect(abs(run.passBytes + run.passDirtyBytes - run.readBytes) < run.readBytes / 20, "progress ends near 100%")
     let after = try await Self.read(log)
     #expect(after.latest == before.latest && after.count < before.count)
     let sizeAfter = try await log.get { $0.sizeInBytes }

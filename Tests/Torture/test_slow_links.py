@@ -65,7 +65,8 @@ def test_a_producer_that_takes_seconds_for_a_request_keeps_its_connection(scratc
 
 
 def test_groups_are_loaded_although_their_logs_take_longer_than_a_call_may(scratch):
-    with Machines(scratch) as machines:
+    # A new leader of the log would begin the loading anew.
+    with Machines(scratch, environment={"NEWSWIRE_BALANCE_ENABLED": "false"}) as machines:
         assert machines.create_topic("wide", 25, 1) is None
         offsets = [groups.OffsetToCommit(topic="wide", partition=number, metadata="x" * 2000) for number in range(25)]
         for _ in range(22):
@@ -78,4 +79,4 @@ def test_groups_are_loaded_although_their_logs_take_longer_than_a_call_may(scrat
             with contextlib.suppress(grpc.RpcError):
                 return machines.groups().FetchOffsets(groups.FetchOffsetsRequest(group="g"), timeout=5).offsets
 
-        assert len(until("the offsets", fetched, 60)) == 25
+        assert len(until("the offsets", fetched, 120)) == 25

@@ -51,9 +51,8 @@ public struct LogCompaction: Hashable, Sendable {
       Run(
         startedMs: run.startedMs, endedMs: run.endedMs == 0 ? nil : run.endedMs, passes: run.passes,
         targetEndOffset: run.targetEndOffset, passBytes: run.passBytes, passDirtyBytes: run.passDirtyBytes,
-        readBytes: run.readBytes,
-        writtenBytes: run.writtenBytes, replacedBytes: run.replacedBytes, recordCount: run.recordCount,
-        removedCount: run.removedCount, error: run.error.map { NewswireError($0) })
+        readBytes: run.readBytes, writtenBytes: run.writtenBytes, replacedBytes: run.replacedBytes,
+        recordCount: run.recordCount, removedCount: run.removedCount, error: run.error.map { NewswireError($0) })
     }
   }
 }

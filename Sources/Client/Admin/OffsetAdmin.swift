@@ -86,16 +86,21 @@ extension Admin {
     }
   }
 
-  /// Throws for a partition that its topic does not have. Waiting for a leader would hide that.
+  /// Throws for a partition that its topic does not have. A new one is given a moment to become known.
   private func checkExistence(of partitions: [TopicPartition]) async throws {
-    let counts = try await cluster.run(cluster.link) { link in
-      partitions.map { link.cache.topics[$0.topic]?.partitions.count }
-    }
-    for case (let partition, let count?) in zip(partitions, counts)
-    where !(0..<count).contains(Int(partition.partition)) {
-      throw NewswireError(
-        .partitionOutOfRange, "there is no partition \(partition): its topic has \(count), numbered from 0",
-        metadata: ["partition_count": "\(count)"])
+    let deadline = ContinuousClock.now + cluster.configuration.unknownTopicPatience
+    for (topic, wanted) in Dictionary(grouping: partitions, by: \.topic).sorted(by: { $0.key < $1.key }) {
+      while case let count = try await cluster.resolve(topic).partitions.count,
+        let missing = wanted.first(where: { !(0..<count).contains(Int($0.partition)) })
+      {
+        guard .now < deadline else {
+          throw NewswireError(
+            .partitionOutOfRange, "there is no partition \(missing): its topic has \(count), numbered from 0",
+            metadata: ["partition_count": "\(count)"])
+        }
+        cluster.link.execute { $0.refresh(topic) }
+        try await Task.sleep(for: .milliseconds(50))
+      }
     }
   }
 
@@ -106,9 +111,8 @@ extension Admin {
       partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer
     )]
   ) async throws -> [TopicPartition: Answer] {
-    for topic in Set(questions.keys.map(\.topic)).sorted() { _ = try await cluster.resolve(topic) }
-    let began = ContinuousClock.now
-    let deadline = began + cluster.configuration.requestTimeout
+    try await checkExistence(of: questions.keys.sorted())
+    let deadline = ContinuousClock.now + cluster.configuration.requestTimeout
     let pause = RetryPause()
     var random = SystemRandom()
     var open = questions
@@ -123,12 +127,12 @@ extension Admin {
         guard let leader else { continue }
         let all: [(partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer)]
         do {
-          all = try await ask(leader, members.map { ($0.0, open[$0.0]!) }, patience)
+          // A leader that hangs must not leave the others without any time.
+          let timeout = min(patience, max(deadline - .now, Self.leaderPatience))
+          all = try await ask(leader, members.map { ($0.0, open[$0.0]!) }, timeout)
         } catch let error as NewswireError where error.isRetriable || error.reason == .deadlineExceeded {
           // The leader may have changed.
-          if error.reason == .deadlineExceeded {
-            patience = min(patience * 2, max(deadline - .now, Self.leaderPatience))
-          }
+          if error.reason == .deadlineExceeded { patience = min(patience * 2, cluster.configuration.requestTimeout) }
           failure = error
           continue
         }
@@ -143,8 +147,6 @@ extension Admin {
         }
       }
       guard !open.isEmpty else { break }
-      // New partitions take a moment to become known.
-      if .now - began > cluster.configuration.unknownTopicPatience { try await checkExistence(of: open.keys.sorted()) }
       attempt += 1
       let delay = pause.delay(attempt: attempt, using: &random)
       guard .now + delay < deadline else { throw failure }

@@ -70,8 +70,8 @@ extension Draft {
     guard let winner = withRoom ?? best.first ?? beginner(of: state) else {
       throw Refusal(
         .leaderNotAvailable,
-        "no replica of \(name(place)) is alive and can be opened: see the logs of brokers \(state.replicas.map(\.broker))"
-      )
+        "no replica of \(name(place)) is alive and can be opened: see the logs of brokers "
+          + "\(state.replicas.map(\.broker))")
     }
     let passedOver = state.members.filter { $0 != winner }
     if !validateOnly {

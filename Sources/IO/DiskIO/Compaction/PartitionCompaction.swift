@@ -144,12 +144,11 @@ extension PartitionLog {
   }
 
   func compactionGoesOn(_ run: CompactionRun) {
-    guard var known = compaction.run, known.startedAt == run.startedAt, known.endedAt == nil else { return }
-    let (target, bytes) = (known.targetEnd, known.passBytes)
-    known = run
-    known.targetEnd = target
-    known.passBytes = bytes
-    compaction.run = known
+    guard let known = compaction.run, known.startedAt == run.startedAt, known.endedAt == nil else { return }
+    // The compactor's copy lacks what `beginPass` has added.
+    var run = run
+    (run.targetEnd, run.passBytes, run.passDirtyBytes) = (known.targetEnd, known.passBytes, known.passDirtyBytes)
+    compaction.run = run
   }
 
   func compactionEnded(_ run: CompactionRun, _ failure: LogFailure?) {

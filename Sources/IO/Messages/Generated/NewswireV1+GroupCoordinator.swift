@@ -849,7 +849,8 @@ extension NewswireV1 {
     /// Sets the committed offsets of partitions to the start, the end, a timestamp or an offset, or shifts them by a
     /// number of records. The group must have no members.
     ///
-    /// Errors: UNKNOWN_GROUP, GROUP_NOT_EMPTY, UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE.
+    /// Errors: UNKNOWN_GROUP, GROUP_NOT_EMPTY, UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE, OUTCOME_UNKNOWN (a shift may have
+    /// happened, as after a lost answer: look at the offsets before repeating it).
     public static let resetOffsets = Method<NewswireV1.ResetOffsetsRequest, NewswireV1.ResetOffsetsResponse>(
       path: "/newswire.v1.GroupCoordinator/ResetOffsets", kind: .unary)
     /// All of its methods.

@@ -37,11 +37,11 @@ struct HTTP2ConnectionOptions: Sendable {
 final class HTTP2Connection {
   /// Identifies the ping that accompanies a shutdown notice.
   private static let drainPing: UInt64 = 0x6e77_6472_6169_6e00
-  /// How long a server stays silent while a large message is arriving.
-  private static let silenceMax = Duration.seconds(1)
   private static let keepalivePing: UInt64 = 0x6e77_616c_6976_6500
   /// How long to wait for the peer to receive a shutdown notice.
   private static let drainNotice = Duration.seconds(1)
+  /// A server that has sent nothing for this long pings a client that is in the middle of a message.
+  private static let silenceMax = Duration.seconds(1)
 
   /// The loop to which the connection belongs.
   let loop: EventLoop
@@ -173,7 +173,7 @@ extension HTTP2Connection: TLSConnectionDelegate {
   func plaintextReceived(_ bytes: UnsafeRawBufferPointer) -> Bool {
     lastReceived = loop.now
     // On a slow link, the client's ping waits behind its requests, and nothing is answered before one is complete.
-    if lastReceived - lastSent >= Self.silenceMax, session.role == .server, session.placeForData != nil {
+    if lastReceived - lastSent >= Self.silenceMax, session.role == .server, session.awaitsData {
       lastSent = lastReceived
       ping()
     }

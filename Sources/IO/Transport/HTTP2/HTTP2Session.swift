@@ -110,6 +110,9 @@ final class HTTP2Session {
     return !isTerminated
   }
 
+  /// True if only a part of a DATA frame has arrived.
+  var awaitsData: Bool { isWithinData && incomingData.left > 0 }
+
   /// Where to put the next bytes, if they all belong to the middle of one large message.
   var placeForData: UnsafeMutableRawBufferPointer? {
     guard isWithinData, incomingData.left >= Self.placedBytesMin,

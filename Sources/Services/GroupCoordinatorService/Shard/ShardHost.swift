@@ -77,6 +77,7 @@ final class ShardHost {
     generation += 1
     timer?.cancel()
     timer = nil
+    call?.task.cancel()
     handle(.lost(refusal))
   }
 

@@ -112,8 +112,9 @@ struct ShardLog: Sendable {
     }
   }
 
-  /// Reads less at a time when a call runs out of time: all shards load at once, and may share a slow link.
+  /// After a call that has run out of time, reads less and waits longer: all shards load at once, and may share a slow link.
   private func fetch(from offset: Int64, bytesMax: inout Int32) async throws -> NewswireV1.FetchResponse {
+    var timeout = Self.callTimeout
     while true {
       let (topic, channel) = try route()
       let partition = API.FetchPartition(
@@ -121,10 +122,11 @@ struct ShardLog: Sendable {
       do {
         return try await channel.unary(
           NewswireV1.Broker.fetch, API.FetchRequest(partitions: [partition], form: .batches),
-          options: CallOptions(timeout: Self.callTimeout, waitForReady: true))
+          options: CallOptions(timeout: timeout, waitForReady: true))
       } catch {
-        guard error.code == .deadlineExceeded, bytesMax > Self.readBytes.lowerBound else { throw error }
-        bytesMax /= 4
+        guard error.code == .deadlineExceeded, timeout < Self.callTimeout * 4 else { throw error }
+        bytesMax = max(bytesMax / 4, Self.readBytes.lowerBound)
+        timeout *= 2
       }
     }
   }
