@@ -154,8 +154,7 @@ extension SegmentedLog {
     return CompactionPlan(
       parts: parts, logStartOffset: logStartOffset, dirtyStart: cleaned.cleanedEnd, dirtyEnd: end,
       dirtyBytes: debt.dirtyBytes, tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers.unpacked(),
-      rules: rules,
-      retentionAge: configuration.retentionAge, segmentBytesMax: configuration.segmentBytesMax,
+      rules: rules, retentionAge: configuration.retentionAge, segmentBytesMax: configuration.segmentBytesMax,
       indexBytesMax: configuration.indexBytesMax, indexIntervalBytes: configuration.indexIntervalBytes,
       lastCleaning: cleaned.lastCleaning, version: version, plannedAt: now)
   }
