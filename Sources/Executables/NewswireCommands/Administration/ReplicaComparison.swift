@@ -13,7 +13,7 @@ struct ReplicaComparison: Sendable {
     case behind(end: Int64)
     /// Different from this offset on.
     case differs(from: Int64)
-    /// Damaged from this offset on: the data does not match its checksum.
+    /// Damaged from this offset on: the data does not match its checksum. Nil if the broker has only reported damage.
     case damaged(from: Int64?, String)
     /// Not available for comparison.
     case absent(String)

@@ -42,6 +42,6 @@ struct Table {
 
 /// A cell with the text of each broker, or a single text if they are all the same.
 func byBroker(_ texts: [Int32: String]) -> String {
-  guard Set(texts.values).count > 1 else { return texts.values.first ?? "-" }
+  guard Set(texts.values).count > 1 else { return texts.values.first ?? absent }
   return texts.sorted { $0.key < $1.key }.map { "broker \($0): \($1)" }.joined(separator: "; ")
 }

@@ -88,7 +88,7 @@ struct ProduceForwarding: Sendable {
         let response = try await channel.respond(NewswireV1.Broker.produce, request(), options: options)
         return try response.map { _ in try answer(in: response) }
       }
-    } catch let status as Status where status.refusal == nil && !status.isUnprocessed {
+    } catch let status as Status where CallRouting.leavesOutcomeOpen(status) {
       throw Refusal(.outcomeUnknown, "the records may or may not have reached the leader: \(status.message)")
     } catch {
       let refusal = Refusal(error)

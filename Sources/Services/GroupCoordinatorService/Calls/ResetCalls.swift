@@ -118,7 +118,7 @@ extension NewswireV1.ResetOffsetsRequest {
 
   /// True if the request may be sent to the group's owner again after `error`.
   @Sendable func mayRepeat(after error: any Error) -> Bool {
-    if shifts, let status = error as? Status, status.refusal == nil, !status.isUnprocessed { return false }
+    if shifts, let status = error as? Status, CallRouting.leavesOutcomeOpen(status) { return false }
     return CallRouting.isPassing(error)
   }
 }

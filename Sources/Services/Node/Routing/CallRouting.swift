@@ -141,6 +141,9 @@ public struct CallRouting: Sendable {
     }
   }
 
+  /// True if a call has ended without the other node's refusal, although it may have been done there.
+  public static func leavesOutcomeOpen(_ status: Status) -> Bool { status.refusal == nil && !status.isUnprocessed }
+
   private static func isOfUnknownEpoch(_ error: any Error) -> Bool {
     ((error as? Refusal) ?? (error as? Status)?.refusal)?.reason == .unknownLeaderEpoch
   }
