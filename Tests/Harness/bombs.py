@@ -40,6 +40,12 @@ def gzip(parts):
     ) + packer.flush()
 
 
+def empty_gzip(size):
+    """A gzip stream of about `size` bytes that holds nothing. Each of its blocks has codes of its own, which take time."""
+    blocks = bytes.fromhex("04c081000000000090ff6b100007020000000040feaf41001c080000000000f9bf060170200000000000e4ff1a")
+    return bytes.fromhex("1f8b08000000000000ff") + blocks * (size // len(blocks)) + b"\3" + bytes(9)
+
+
 def lz4(parts):
     """An LZ4 frame with independent blocks of at most 4 MiB."""
     whole = b"".join(bytes(part) if isinstance(part, int) else part for part in parts)

@@ -18,6 +18,16 @@ def headers_of(path):
     return b"\x83\x87\x44" + bytes([len(path)]) + path + b"\x41\x01a\x5f\x10application/grpc"
 
 
+def data(stream, payload):
+    """DATA frames that leave the stream open."""
+    return b"".join(frame(0, 0, stream, payload[start : start + 16384]) for start in range(0, len(payload), 16384))
+
+
+def prefix(size, is_compressed=False):
+    """What stands before a message of gRPC."""
+    return bytes([is_compressed]) + size.to_bytes(4, "big")
+
+
 HEADERS = headers_of(b"/")
 HEADERS_OF_CALL = headers_of(b"/newswire.v1.Broker/Produce")
 HEADERS_OF_STREAM = headers_of(b"/newswire.v1.Broker/ProduceStream")
@@ -50,12 +60,19 @@ class Peer:
     def call_without_reading(self, method, request, times):
         """Begins the connection with calls of `method` (`Broker/Fetch`), and leaves no window for their answers."""
         assert self.send(PREFACE + frame(4, payload=b"\x00\x04" + bytes(4)))
-        message = b"\x00" + request.ByteSize().to_bytes(4, "big") + request.SerializeToString()
+        message = prefix(request.ByteSize()) + request.SerializeToString()
         headers = headers_of(f"/newswire.v1.{method}".encode())
-        parts = [message[start : start + 16384] for start in range(0, len(message), 16384)]
-        calls = (frame(1, 4, n, headers) + b"".join(frame(0, 0, n, part) for part in parts) + frame(0, 1, n)
-                 for n in range(1, 2 * times, 2))
+        calls = (frame(1, 4, n, headers) + data(n, message) + frame(0, 1, n) for n in range(1, 2 * times, 2))
         assert self.send(b"".join(calls))
+
+    def begin(self):
+        """Begins the connection, and accepts the server's windows."""
+        assert self.send(PREFACE + SETTINGS + frame(4, 1))
+
+    def await_pong(self):
+        """Waits until the server has taken all that was sent. Returns the frames until then."""
+        assert self.send(frame(6, payload=b"are you?"))
+        return self.frames_until(lambda found: found[0] == 6 and found[1] & 1)
 
     def await_headers(self, count):
         """Waits until as many calls have begun their answers."""
@@ -64,16 +81,16 @@ class Peer:
 
     def frames_until(self, is_last):
         """The received frames as (kind, flags, stream, payload), up to the first for which `is_last` is true."""
-        data, found = b"", []
+        unread, found = b"", []
         self.socket.settimeout(10)
         while not (found and is_last(found[-1])):
             received = self.socket.recv(65536)
             assert received, "the connection has ended"
-            data += received
-            while len(data) >= 9 + int.from_bytes(data[:3], "big") and not (found and is_last(found[-1])):
-                end = 9 + int.from_bytes(data[:3], "big")
-                found.append((data[3], data[4], int.from_bytes(data[5:9], "big"), data[9:end]))
-                data = data[end:]
+            unread += received
+            while len(unread) >= 9 + int.from_bytes(unread[:3], "big") and not (found and is_last(found[-1])):
+                end = 9 + int.from_bytes(unread[:3], "big")
+                found.append((unread[3], unread[4], int.from_bytes(unread[5:9], "big"), unread[9:end]))
+                unread = unread[end:]
         return found
 
     def is_closed_within(self, seconds):

@@ -104,6 +104,33 @@ struct HTTP2SessionTests {
     #expect(handler.messages.first?.prefix(4) == [42, 53, 54, 55])
   }
 
+  @Test("resets a stream that keeps a removed file open without sending it", arguments: [false, true])
+  func removedFile(isRemoved: Bool) throws {
+    let folder = ScratchFolder()
+    let path = folder.write("part", String(repeating: "0123456789", count: 40_000))
+    var limits = HTTP2Limits()
+    limits.streamWindowBytes = 64 << 10
+    let pair = SessionPair(client: limits)
+    weak var open: FileReference?
+    pair.server.onRequest = { stream, _ in
+      let file = FileReference(descriptor: Glibc.open(path, O_RDONLY)) { Glibc.close($0) }
+      open = file
+      stream.send(headers: .answer)
+      stream.send(
+        message: .empty, payload: .file(FileRange(file: file, offset: 0, count: 400_000)), isCompressed: false)
+    }
+    let (stream, handler) = try pair.open()
+    stream.pauseReceiving()
+    pair.pump()
+    if isRemoved { unlink(path) }
+    for isSecondLook in [false, true] {
+      pair.server.requests[0].stream.resetIfStuckOnRemovedFile()
+      pair.pump()
+      #expect((open == nil) == (isRemoved && isSecondLook))
+    }
+    #expect(handler.end == (isRemoved ? .reset(code: HTTP2ErrorCode.internalError.rawValue) : nil))
+  }
+
   @Test("resets a stream whose file turns out to be shorter than announced")
   func shortFile() throws {
     let folder = ScratchFolder()

@@ -57,6 +57,7 @@ private final class Carried: TLSConnectionDelegate {
   var closedReason: String?
   /// The destination for received data; nil for the loop's memory.
   var placeForPlaintext: UnsafeMutableRawBufferPointer?
+  var onFill = {}
 
   func connectionSecured() {}
   func plaintextReceived(_ bytes: UnsafeRawBufferPointer) -> Bool {
@@ -64,6 +65,7 @@ private final class Carried: TLSConnectionDelegate {
     return true
   }
   func fillPlaintext(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
+    onFill()
     let count = min(buffer.count, toSend.count)
     buffer.copyBytes(from: toSend[..<count])
     toSend.removeFirst(count)
@@ -276,6 +278,23 @@ struct TLSConnectionTests {
       scene.connection.pump()
       _ = scene.client.exchange(scene.link.takeWritten())
       #expect(scene.client.read() == all)
+      scene.connection.close("done")
+    }
+  }
+
+  @Test("takes only its share of a tick, even if what it sends causes more")
+  func share() async throws {
+    try await onLoop { loop, tls in
+      let scene = try Scene(loop, tls)
+      scene.shakeHands()
+      var fillsCount = 0
+      scene.carried.onFill = { [unowned scene] in
+        fillsCount += 1
+        scene.carried.toSend = [1]
+        scene.connection.setNeedsFlush()
+      }
+      for _ in 0..<2 { scene.connection.pump() }
+      #expect(fillsCount == 4)
       scene.connection.close("done")
     }
   }

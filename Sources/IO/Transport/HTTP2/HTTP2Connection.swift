@@ -40,7 +40,7 @@ final class HTTP2Connection {
   private static let keepalivePing: UInt64 = 0x6e77_616c_6976_6500
   /// How long to wait for the peer to receive a shutdown notice.
   private static let drainNotice = Duration.seconds(1)
-  /// A server that has sent nothing for this long pings a client that is in the middle of a message.
+  /// A side that has sent nothing for this long pings a peer that is in the middle of a message.
   private static let silenceMax = Duration.seconds(1)
 
   /// The loop to which the connection belongs.
@@ -142,6 +142,7 @@ final class HTTP2Connection {
 
   private func watchIdleness() {
     keepaliveTimer = loop.schedule(every: options.keepalive.idle) { [self] in
+      for stream in session.openStreamObjects { stream.resetIfStuckOnRemovedFile() }
       // Half the interval is enough. Otherwise, data that arrived just after the last check would delay the ping by a
       // whole interval.
       guard pingTimer == nil, loop.now - lastReceived >= options.keepalive.idle / 2 else { return }
@@ -172,8 +173,8 @@ extension HTTP2Connection: TLSConnectionDelegate {
 
   func plaintextReceived(_ bytes: UnsafeRawBufferPointer) -> Bool {
     lastReceived = loop.now
-    // On a slow link, the client's ping waits behind its requests, and nothing is answered before one is complete.
-    if lastReceived - lastSent >= Self.silenceMax, session.role == .server, session.awaitsData {
+    // On a slow link, the peer's ping waits behind its messages, and nothing is answered before one is complete.
+    if lastReceived - lastSent >= Self.silenceMax, session.awaitsData {
       lastSent = lastReceived
       ping()
     }

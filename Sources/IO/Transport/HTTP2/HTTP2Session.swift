@@ -510,12 +510,8 @@ extension HTTP2Session {
   }
 
   private func requestReceived(_ stream: HTTP2Stream) {
-    if openStreams > limits.streamsMax {
-      stream.handler = nil
-      stream.reset(.refusedStream)
-    } else {
-      delegate?.requestReceived(stream, headers: stream.incoming)
-    }
+    guard openStreams <= limits.streamsMax, stream.chargeHeaders() else { return stream.refuse() }
+    delegate?.requestReceived(stream, headers: stream.incoming)
   }
 
   private func pingReceived(_ frame: UnsafePointer<nghttp2_frame>) {

@@ -17,6 +17,9 @@ final class HTTP2Stream {
   /// How many bytes a peer may send after the response before it is told to stop.
   private static let discardedBytesMax = 64 << 10
 
+  /// Larger header lists of requests count towards the budget. A few bytes can repeat earlier fields.
+  private static let freeHeaderBytesMax = 2 << 10
+
   /// The session; nil once the connection is gone.
   private(set) var session: HTTP2Session?
   /// The stream's ID on the connection.
@@ -29,6 +32,7 @@ final class HTTP2Stream {
   // Receiving.
   private(set) var incoming = HeaderBlock()
   private var hasFinalHeaders = false
+  private var chargedHeaderBytes = 0
   private var assembler: MessageAssembler
   private var isDiscarding = false
   private var discarded = 0
@@ -53,6 +57,8 @@ final class HTTP2Stream {
   var isRequestSent = false
   private var isDeferred = false
   private var wasFull = false
+  /// True if data has been queued or sent since the last `resetIfStuckOnRemovedFile`.
+  private var hasMoved = false
   /// True once a part of a message has been sent.
   private(set) var hasSentData = false
   /// Server: true once the last frame of the response has been sent.
@@ -129,6 +135,11 @@ final class HTTP2Stream {
     session.submitReset(id, code)
   }
 
+  /// Resets the stream if it has sent nothing since the last call, and its queue keeps a removed file on its disk.
+  func resetIfStuckOnRemovedFile() {
+    if !exchange(&hasMoved, with: false), outbound.holdsRemovedFile { reset(.internalError) }
+  }
+
   private func submitAnswer(_ fields: UnsafeMutablePointer<nghttp2_nv>, _ count: Int, hasBody: Bool) {
     guard isOpen, let session, !hasSubmittedHeaders else { return }
     hasSubmittedHeaders = true
@@ -137,6 +148,7 @@ final class HTTP2Stream {
   }
 
   private func queued() {
+    hasMoved = true
     if !isWritable { wasFull = true }
     resume()
   }
@@ -184,7 +196,7 @@ final class HTTP2Stream {
   /// Moves the data announced by `nextData` to the output. Returns false if it could not be read.
   func moveData(_ count: Int, to target: UnsafeMutableRawPointer, in staging: StagingBuffer?) -> Bool {
     guard outbound.count >= count, outbound.move(count, to: target, in: staging) else { return false }
-    hasSentData = true
+    (hasSentData, hasMoved) = (true, true)
     if wasFull, isWritable {
       wasFull = false
       session?.becameWritable(self)
@@ -262,6 +274,29 @@ final class HTTP2Stream {
     }
   }
 
+  /// Server: counts large headers towards the budget until the stream ends. Returns false if there is no room.
+  func chargeHeaders() -> Bool {
+    guard incoming.listBytes > Self.freeHeaderBytesMax else { return true }
+    let bytes = min(incoming.listBytes, headerListBytesMax)
+    guard MemoryBudget.received.hasRoom(for: bytes) else { return false }
+    chargedHeaderBytes = bytes
+    MemoryBudget.received.add(bytes)
+    return true
+  }
+
+  /// Server: refuses the request, whose headers are complete.
+  func refuse() {
+    handler = nil
+    dropLargeHeaders()
+    reset(.refusedStream)
+  }
+
+  private func dropLargeHeaders() {
+    guard incoming.listBytes > Self.freeHeaderBytesMax else { return }
+    incoming = HeaderBlock()
+    MemoryBudget.received.add(-exchange(&chargedHeaderBytes, with: 0))
+  }
+
   /// Client: a header block is complete, with interim headers, final headers or trailers.
   func answerHeadersReceived() {
     if hasFinalHeaders {
@@ -325,6 +360,7 @@ final class HTTP2Stream {
     outbound.removeAll()
     assembler.reset()
     waiting.removeAll()
+    dropLargeHeaders()
     let handler = self.handler
     if session?.role == .client { self.handler = nil }
     handler?.streamClosed(end)
@@ -338,7 +374,7 @@ final class HTTP2Stream {
       handler?.messageReceived(message, isCompressed: isCompressed)
       return
     }
-    guard session?.role == .client || MemoryBudget.received.hasRoom(for: 0) else {
+    guard session?.role == .client || !heedsBudget || MemoryBudget.received.hasRoom(for: 0) else {
       discardIncoming()
       handler?.messageRefused(.overBudget(announced: message.count))
       return

@@ -10,6 +10,8 @@ struct MessageAssembler {
   private var storage: ByteStorage?
   /// Where the message starts in that memory.
   private var start = 0
+  /// What the current message adds to `MemoryBudget.announced`.
+  private var announcedBytes = 0
   private let small: SmallMessageMemory
 
   init(_ small: SmallMessageMemory = SmallMessageMemory()) { self.small = small }
@@ -32,6 +34,7 @@ struct MessageAssembler {
     prefixCount = 0
     prefix = 0
     storage = nil
+    if announcedBytes > 0 { MemoryBudget.announced.add(-exchange(&announcedBytes, with: 0)) }
   }
 
   /// Where to put the message's next bytes, at most `limit`; nil between messages. Anything written there must be
@@ -85,12 +88,17 @@ struct MessageAssembler {
     (start, filled) = (0, 0)
     guard flag <= 1 else { return .malformed("a message begins with flag \(flag); only 0 and 1 exist") }
     guard length <= messageBytesMax else { return .tooLarge(announced: length, limit: messageBytesMax) }
-    if length >= MessageMemory.pooledBytesMin, heedsBudget, !MemoryBudget.received.hasRoom(for: length) {
-      return .overBudget(announced: length)
+    guard length >= MessageMemory.pooledBytesMin else {
+      if length > 0 { storage = small.storage(for: length) }
+      return nil
     }
-    guard length > 0 else { return nil }
-    storage =
-      length < MessageMemory.pooledBytesMin ? small.storage(for: length) : MessageMemory.shared.storage(for: length)
+    guard !heedsBudget || MemoryBudget.received.hasRoom(for: length) else { return .overBudget(announced: length) }
+    let memory = MessageMemory.shared.storage(for: length)
+    storage = memory
+    guard heedsBudget else { return nil }
+    if !MemoryBudget.announced.hasRoom(for: length) { MessageMemory.releasePages(of: memory) }
+    announcedBytes = length
+    MemoryBudget.announced.add(length)
     return nil
   }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import Glibc
 import Model
 import Synchronization
 
@@ -7,6 +8,9 @@ final class MemoryBudget: Sendable {
   /// Received messages, from their first byte until the last reference is released. When this is used up, large messages
   /// are refused; small ones are still accepted.
   static let received = MemoryBudget(bytesMax: 256 << 20)
+  /// The sizes of the large messages that have begun to arrive, which `received` counts only as they do. When this is used
+  /// up, further ones get memory without pages: five bytes must not tie up megabytes.
+  static let announced = MemoryBudget(bytesMax: 128 << 20)
   /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that
   /// it has queued before it may queue more.
   static let queued = MemoryBudget(bytesMax: 64 << 20)
@@ -62,6 +66,14 @@ final class MessageMemory: Sendable {
     return ByteStorage(base: take(capacity) + Self.headerBytes, capacity: capacity) { base, capacity in
       MessageMemory.shared.give(base, capacity)
     }
+  }
+
+  /// Gives the pages of unused `storage` back to the system until they are written to.
+  static func releasePages(of storage: ByteStorage) {
+    let size = Int(getpagesize())
+    let skipped = -Int(bitPattern: storage.base) & (size - 1)
+    let count = (storage.capacity - skipped) / size * size
+    if count > 0 { madvise(storage.base + skipped, count, MADV_DONTNEED) }
   }
 
   /// Charges another `bytes` of `storage` to the budget as they arrive.

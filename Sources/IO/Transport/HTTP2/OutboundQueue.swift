@@ -61,6 +61,15 @@ struct OutboundQueue {
     chargedBytes = due
   }
 
+  /// True if some of the data is in a file that no longer has a name.
+  var holdsRemovedFile: Bool {
+    items[first...].contains { item in
+      guard case .file(let range) = item.payload else { return false }
+      var status = stat()
+      return range.file.withDescriptor { fstat($0, &status) } == 0 && status.st_nlink == 0
+    }
+  }
+
   /// Discards everything.
   mutating func removeAll() {
     guard count > 0 else { return }

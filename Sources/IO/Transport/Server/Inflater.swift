@@ -6,14 +6,18 @@ import Runtime
 ///
 /// Four kilobytes can expand to 4 MiB. Messages are opened one at a time, so that those that wait stay small.
 final class Inflater {
+  /// Larger messages can take milliseconds, even if they hold nothing.
+  private static let quickBytesMax = 4 << 10
+
   private let loop: EventLoop
   private let turns = Turns(atOnce: 1)
 
   init(_ loop: EventLoop) { self.loop = loop }
 
-  /// Decompresses a message at once. Returns nil if it holds too much for that.
+  /// Decompresses a message at once. Returns nil if that could take too long.
   static func quickly(_ message: ByteSlice, bytesMax: Int) throws(Status) -> ByteSlice? {
-    let quickBytes = min(max(16 * message.count, 1 << 10), 128 << 10)
+    guard message.count <= quickBytesMax else { return nil }
+    let quickBytes = max(16 * message.count, 1 << 10)
     do { return try GzipCodec.decompress(message, bytesMax: min(quickBytes, bytesMax)) } catch {
       guard error.code == .resourceExhausted, quickBytes < bytesMax else { throw error }
       return nil

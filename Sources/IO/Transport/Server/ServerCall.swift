@@ -76,6 +76,7 @@ final class ServerCall {
     setDeadline(request.timeout)
     guard !isAnswered else { return }
     if let authorize = connection.router.authorize, let refusal = authorize(context) { return fail(refusal) }
+    stream.heedsBudget = !route.isInternal
     switch route.action {
     case .unary: phase = .collecting(nil)
     case .stream(let open):
@@ -278,8 +279,6 @@ final class ServerCall {
   }
 
   // MARK: Back-pressure
-
-  func exemptFromBudget() { stream.heedsBudget = false }
 
   func pauseReceiving() { stream.pauseReceiving() }
   func resumeReceiving() { stream.resumeReceiving() }

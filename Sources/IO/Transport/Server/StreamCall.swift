@@ -83,11 +83,6 @@ public final class StreamCall<Request: Message, Response: Message> {
     if status.code == .ok { call.finish(status.trailers) } else { call.fail(status) }
   }
 
-  /// Accepts the call's messages even while others have used up the memory for received ones. For trusted callers.
-  public func exemptFromBudget() {
-    if isCurrent { call.exemptFromBudget() }
-  }
-
   /// Pauses receiving. Flow control then makes the caller pause too.
   public func pauseReceiving() {
     if isCurrent { call.pauseReceiving() }

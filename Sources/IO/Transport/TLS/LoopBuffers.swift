@@ -85,7 +85,7 @@ final class LoopBuffers {
   func postpone(_ connection: TLSConnection) { postponed.append(connection) }
 
   private func flush() {
-    guard !marked.isEmpty else { return }
+    guard !marked.isEmpty || !postponed.isEmpty else { return }
     var index = 0
     while index < marked.count {
       marked[index].pump()
@@ -94,6 +94,7 @@ final class LoopBuffers {
     marked.removeAll(keepingCapacity: true)
     guard !postponed.isEmpty else { return }
     swap(&marked, &postponed)
+    for connection in marked { connection.isPostponed = false }
     // An empty job prevents the loop from sleeping before the next tick.
     loop.execute {}
   }

@@ -64,6 +64,8 @@ final class TLSConnection: TCPSocketDelegate {
   private var phase = Phase.handshake
   private var reason: String?
   private var isMarked = false
+  /// True if the connection has used its share of this tick. What it sends can cause more, and mark it again.
+  var isPostponed = false
   private var isWriting = false
   private var use = Use.trimmed
   private var late: [UInt8] = []
@@ -226,6 +228,7 @@ final class TLSConnection: TCPSocketDelegate {
 
   /// Sends all pending output. Called once per tick for every marked connection.
   func pump() {
+    guard !isPostponed else { return }
     isMarked = false
     guard phase == .open, !isWriting, let delegate else { return }
     TLSErrorQueue.clear()
@@ -237,7 +240,7 @@ final class TLSConnection: TCPSocketDelegate {
       }
       guard isSent, phase == .open else { return }
     }
-    isMarked = true
+    (isMarked, isPostponed) = (true, true)
     buffers.postpone(self)
   }
 

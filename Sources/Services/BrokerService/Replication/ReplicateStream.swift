@@ -55,8 +55,6 @@ final class ReplicateStream: StreamHandler {
     let outlet = FollowerOutlet(member, LoopBound(self, on: call.loop))
     self.outlet = outlet
     for lane in lanes.all { lane.execute { $0.replication.followerCame(outlet) } }
-    // The memory that producers hold is freed only once followers have told that they have the records.
-    call.exemptFromBudget()
     call.sendHeaders()
     return outlet
   }

@@ -7,7 +7,10 @@ extension NodeEnvironment {
   /// A channel to whichever coordinator answers.
   public func coordinatorChannel() -> Channel {
     let addresses = configuration[NodeKeys.coordinators].map { (host: $0.host, port: $0.port) }
-    return Channel(addresses: addresses, tls: clientTLS, loop: loops.loops[0], options: NodeChannels.options)
+    var options = NodeChannels.options
+    // Writes that have used up the budget may be waiting for the news of their leader.
+    options.heedsBudget = false
+    return Channel(addresses: addresses, tls: clientTLS, loop: loops.loops[0], options: options)
   }
 
   /// Runs `body` as a task. If it throws, the process ends.
