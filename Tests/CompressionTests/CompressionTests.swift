@@ -61,6 +61,14 @@ struct RecompressionTests {
     #expect(try CompressionCodec.zstd.decompress(packed, limit: 3 * part.count).count == 3 * part.count)
   }
 
+  @Test("LZ4 finds the repetitions that a producer with large blocks has found")
+  func largeBlocks() throws {
+    let text = sample(40_000)
+    let packed = try CompressionCodec.lz4.compress(Array(repeatElement(text, count: 100).joined()))
+    #expect(packed.count < 2 * text.count)
+    #expect(packed[4] == 0b0110_0000, "independent blocks")
+  }
+
   @Test(
     "the records, their numbers and their producer stay the same", arguments: CompressionCodec.allCases,
     CompressionCodec.allCases)
@@ -174,6 +182,17 @@ private let realCodecs: [CompressionCodec] = [.gzip, .snappy, .lz4, .zstd]
     // Followed by a frame in the format of version 0.7.
     #expect(throws: CompressionError(codec: .zstd, reason: .corrupt("there is no frame"))) {
       try CompressionCodec.zstd.decompress(frame + bytes("27b52ffd0088010000"), limit: 3)
+    }
+  }
+
+  @Test("whether a Zstandard frame is valid does not depend on the frames before it")
+  func beyondWindow() throws {
+    // A window of 1 KiB, eight blocks of 1,000 times "a", and a match of three bytes from 4,093 before.
+    let frame = bytes("28b52ffd0000" + String(repeating: "421f0061", count: 8) + "450000" + "000154000c000010")
+    CompressionCodec.rest()
+    for _ in 0..<2 {
+      #expect(try CompressionCodec.zstd.decompress(frame, limit: 1 << 20) == [UInt8](repeating: 0x61, count: 8003))
+      _ = try CompressionCodec.zstd.decompress(bytes(Vectors.zstdUnknownSize), limit: 1 << 20)
     }
   }
 

@@ -1,5 +1,6 @@
 """Decompression bombs must not cost the broker time or memory that other clients need."""
 
+import gzip
 import os
 import signal
 import struct
@@ -12,7 +13,7 @@ import pytest
 from Harness import kafka
 from Harness.bombs import CODECS, MIB, bomb, record
 from Harness.cluster import Cluster, peak_bytes, suspend
-from Harness.records import produce_batches
+from Harness.records import produce_batches, read_answers
 from Harness.stubs import broker, types
 
 
@@ -148,3 +149,19 @@ def test_what_is_decompressed_for_good_does_not_pile_up_while_it_waits(tmp_path,
         finally:
             os.kill(cluster.pid("broker-2"), signal.SIGCONT)
         assert peak_bytes(cluster.pid("broker-1")) < 800 * MIB
+
+
+def test_a_batch_that_cannot_be_decoded_is_no_damage_if_its_checksum_is_right(tmp_path, refused):
+    """Other replicas would have the same bytes, and be put aside one after the other."""
+    records = [kafka.Record(b"first"), kafka.Record(b"second", timestamp_ms=1_700_000_000_001)]
+    valid = kafka.encode(records, codec=1, compress=gzip.compress)
+    invalid = kafka.encode(records, codec=1, compress=lambda plain: bytes(len(gzip.compress(plain))))
+    with Cluster(tmp_path) as own:
+        own.create_topic("t", **{"retention.ms": "-1"})
+        produce_batches(own, "t", valid + valid)
+        (file,) = (file for file in own.data.glob("broker-1/**/*.log") if file.stat().st_size == 2 * len(valid))
+        with open(file, "r+b") as log:
+            os.pwrite(log.fileno(), invalid[16:], 16)
+        for start in ({"offset": 0}, {"timestamp_ms": 1_700_000_000_001}):
+            assert refused(lambda: read_answers(own, "t", **start))[1] == "CORRUPT_RECORD_BATCH"
+        assert [record.value for answer in read_answers(own, "t", offset=2) for record in answer.records] == [b"first", b"second"]

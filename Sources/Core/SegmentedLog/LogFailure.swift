@@ -4,6 +4,8 @@ public import Model
 public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// A file's contents differ from what was written and synced.
   case damaged(file: String, position: Int, finding: String)
+  /// A batch is as it was written, but its records cannot be read. Other replicas have the same bytes.
+  case undecodable(Offset, finding: String)
   /// A file of this log was written by a newer version.
   case unsupportedVersion(file: String, version: UInt16)
   /// The folder belongs to another log.
@@ -25,6 +27,8 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String {
     switch self {
     case .damaged(let file, let position, let finding): "\(file) is damaged at byte \(position): \(finding)"
+    case .undecodable(let offset, let finding):
+      "the batch at offset \(offset) cannot be decoded (\(finding)): ask for batches, or go on behind it"
     case .unsupportedVersion(let file, let version):
       "\(file) has format version \(version), which this program does not know: a newer one wrote it"
     case .wrongFolder(let finding): finding
@@ -41,6 +45,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   public var reason: ErrorReason {
     switch self {
     case .damaged, .wrongFolder: .dataCorrupt
+    case .undecodable: .corruptRecordBatch
     case .unsupportedVersion: .unsupportedVersion
     case .diskFull: .diskFull
     case .disk: .diskFailed
@@ -53,7 +58,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// True if the failure is temporary: the data on disk is intact, and the log remains usable.
   public var isPassing: Bool {
     switch self {
-    case .diskFull, .outOfDescriptors, .overloaded, .deleted: true
+    case .diskFull, .outOfDescriptors, .overloaded, .deleted, .undecodable: true
     case .damaged, .unsupportedVersion, .wrongFolder, .disk, .closed: false
     }
   }

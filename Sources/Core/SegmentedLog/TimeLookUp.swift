@@ -77,9 +77,6 @@ public struct TimeLookUp: Hashable, Sendable {
         }
       }
     }
-    do { return try found.get() } catch {
-      throw .damaged(
-        file: LogFile.records(place.segment).name, position: place.position, finding: "\(error)")
-    }
+    do { return try found.get() } catch { throw .undecodable(header.baseOffset, finding: "\(error)") }
   }
 }

@@ -1,7 +1,7 @@
 import CLZ4
 import RecordBatch
 
-/// LZ4's frame format. Written with independent 64 KiB blocks, the only kind that Kafka's Java client reads.
+/// LZ4's frame format. Written with independent blocks, the only kind that Kafka's Java client reads.
 final class LZ4Frame: @unchecked Sendable {
   private let context: OpaquePointer
 
@@ -17,7 +17,9 @@ final class LZ4Frame: @unchecked Sendable {
 
   static func compress(_ bytes: UnsafeRawBufferPointer, level: Int?) throws(CompressionError) -> [UInt8] {
     var preferences = LZ4F_preferences_t()
-    preferences.frameInfo.blockSizeID = LZ4F_max64KB
+    // A producer's larger blocks may have found far more repetitions, and its batch must not outgrow a message when
+    // compaction writes it again.
+    preferences.frameInfo.blockSizeID = bytes.count > 1 << 20 ? LZ4F_max4MB : LZ4F_max64KB
     preferences.frameInfo.blockMode = LZ4F_blockIndependent
     preferences.compressionLevel = Int32(level ?? 0)
     return try .filled(capacity: LZ4F_compressFrameBound(bytes.count, &preferences)) {

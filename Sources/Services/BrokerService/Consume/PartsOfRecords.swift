@@ -98,40 +98,41 @@ struct PartsRead: Sendable {
     from read: LogRead, into empty: PartsOfRecords, _ allowance: UnpackAllowance
   ) -> Result<PartsRead?, LogFailure> {
     Result { () throws(LogFailure) in
-      let bytes = try read.batches.contents()
-      do throws(RecordBatchError) {
-        return try bytes.withUnsafeBytes { bytes throws(RecordBatchError) in
-          try open(bytes, of: read, empty, allowance)
-        }
-      } catch {
-        throw .damaged(file: "a segment", position: read.position, finding: "\(error)")
+      try read.batches.contents().withUnsafeBytes { bytes throws(LogFailure) in
+        try open(bytes, of: read, empty, allowance)
       }
     }
   }
 
   private static func open(
     _ bytes: UnsafeRawBufferPointer, of read: LogRead, _ empty: PartsOfRecords, _ allowance: UnpackAllowance
-  ) throws(RecordBatchError) -> PartsRead? {
+  ) throws(LogFailure) -> PartsRead? {
     var parts = empty
     var batches = RecordBatchSequence(bytes)
     var expected = read.baseOffset
-    while let batch = try batches.next() {
-      try batch.validateChecksum()
-      // The checksum does not cover the offset, but it must continue from the previous batch.
-      guard batch.header.baseOffset == expected else {
-        throw .invalidField("baseOffset", batch.header.baseOffset.rawValue)
-      }
+    while let batch = try nextIntact(of: &batches, at: expected, in: read) {
       do throws(RecordBatchError) { try parts.add(batch, allowance.open) } catch {
-        guard allowance.isUsedUp else { throw error }
+        guard allowance.isUsedUp else { throw .undecodable(expected, finding: "\(error)") }
         return expected > empty.from ? PartsRead(parts: parts.finish(at: expected), nextOffset: expected) : nil
       }
       if let stop = parts.stoppedAt { return PartsRead(parts: parts.finish(at: stop), nextOffset: stop) }
       expected = batch.header.nextOffset
-      if parts.isFull, expected < read.nextOffset {
-        return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)
-      }
+      if parts.isFull, expected < read.nextOffset { break }
     }
-    guard expected == read.nextOffset else { throw .invalidField("lastOffset", expected.rawValue - 1) }
     return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)
+  }
+
+  /// The next batch, which must be as it was written; nil at the end.
+  private static func nextIntact(
+    of batches: inout RecordBatchSequence, at expected: Offset, in read: LogRead
+  ) throws(LogFailure) -> RecordBatchView? {
+    do throws(RecordBatchError) {
+      let batch = try batches.next()
+      try batch?.validateChecksum()
+      // The checksum does not cover the offset, but it must continue from the previous batch.
+      let offset = batch?.header.baseOffset ?? read.nextOffset
+      guard offset == expected else { throw .invalidField("baseOffset", offset.rawValue) }
+      return batch
+    } catch { throw .damaged(file: "a segment", position: read.position, finding: "\(error)") }
   }
 }

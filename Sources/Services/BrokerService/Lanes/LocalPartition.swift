@@ -509,7 +509,7 @@ final class LocalPartition {
     case .disk: lane.health.failed(folder, failure)
     case .diskFull: lane.health.full(folder, failure)
     case .damaged: reportDamage(refusal)
-    case .unsupportedVersion, .wrongFolder, .outOfDescriptors, .overloaded, .deleted, .closed: break
+    case .undecodable, .unsupportedVersion, .wrongFolder, .outOfDescriptors, .overloaded, .deleted, .closed: break
     }
     return refusal
   }
