@@ -69,6 +69,15 @@ struct DeliveryTests {
     #expect(complaint(negative) != nil)
   }
 
+  @Test("are refused if the leader's log had other batches in their place when it chose them")
+  func replaced() throws {
+    var sent = response(try batch(at: 10, epoch: 1) + batch(at: 12, epoch: 2))
+    sent.lastBatchEpoch = 2
+    #expect(complaint(sent) == nil)
+    sent.lastBatchEpoch = 1
+    #expect(complaint(sent) != nil)
+  }
+
   @Test("of an answer name the question, in every form")
   func answers() throws {
     let place = TopicPartition(topic: UUID128(high: 1, low: 2), partition: PartitionIndex(4))

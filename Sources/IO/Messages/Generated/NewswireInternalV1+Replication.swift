@@ -125,6 +125,10 @@ extension NewswireInternalV1 {
     ///
     /// Nil if it is not there.
     public var damagedBatchEpoch: Int32? = nil
+    /// That epoch. Batches are read only when they are sent, and the log may have got others in their place by then.
+    ///
+    /// Nil if it is not there.
+    public var lastBatchEpoch: Int32? = nil
     /// Batches as stored in the leader's log.
     public var batches: Bytes.Payload = .none
 
@@ -148,6 +152,7 @@ extension NewswireInternalV1 {
       reasonText: String = "",
       producers: [UInt8] = [],
       damagedBatchEpoch: Int32? = nil,
+      lastBatchEpoch: Int32? = nil,
       batches: Bytes.Payload = .none
     ) {
       self.topicID = topicID
@@ -165,6 +170,7 @@ extension NewswireInternalV1 {
       self.reasonText = reasonText
       self.producers = producers
       self.damagedBatchEpoch = damagedBatchEpoch
+      self.lastBatchEpoch = lastBatchEpoch
       self.batches = batches
     }
   }
@@ -286,6 +292,7 @@ extension NewswireInternalV1.ReplicateResponse: WireMessage {
     CValue.assign(&self.reasonText, wire.pointee.reason_text)
     CValue.assign(&self.producers, wire.pointee.producers)
     self.damagedBatchEpoch = wire.pointee.damage_presence_case.rawValue == 15 ? .some(wire.pointee.damaged_batch_epoch) : nil
+    self.lastBatchEpoch = wire.pointee.last_batch_epoch_presence_case.rawValue == 16 ? .some(wire.pointee.last_batch_epoch) : nil
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__ReplicateResponse>, in arena: Arena) {
@@ -313,6 +320,10 @@ extension NewswireInternalV1.ReplicateResponse: WireMessage {
     if let value = self.damagedBatchEpoch {
       wire.pointee.damage_presence_case = .init(15)
       wire.pointee.damaged_batch_epoch = value
+    }
+    if let value = self.lastBatchEpoch {
+      wire.pointee.last_batch_epoch_presence_case = .init(16)
+      wire.pointee.last_batch_epoch = value
     }
   }
 

@@ -196,6 +196,7 @@ final class FollowerFeeder {
     fed.isChecked = true
     var message = delivery(of: fed, at: found.baseOffset)
     message.batches = found.batches
+    message.lastBatchEpoch = fed.partition.log.epochs.epoch(at: found.nextOffset - 1)?.rawValue
     outgoing.append(message)
     lane.metrics.replicatedOut.add(found.batches.count)
     handle(.sent(read, bytes: found.batches.count, nextOffset: found.nextOffset))

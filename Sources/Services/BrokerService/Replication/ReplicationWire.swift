@@ -179,6 +179,9 @@ struct Delivery {
       }
       end = header.nextOffset
     }
+    if let stated = wire.lastBatchEpoch, headers.last?.leaderEpoch != LeaderEpoch(stated) {
+      throw MalformedDelivery("the last batch was not written in leader epoch \(stated)")
+    }
     nextOffset = end
   }
 

@@ -361,7 +361,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__replica_position__descr
   (ProtobufCMessageInit) newswire__internal__v1__replica_position__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__replicate_response__field_descriptors[16] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__replicate_response__field_descriptors[17] =
 {
   {
     "topic_id",
@@ -544,6 +544,18 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__replicate_response
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
+    "last_batch_epoch",
+    16,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Newswire__Internal__V1__ReplicateResponse, last_batch_epoch_presence_case),
+    offsetof(Newswire__Internal__V1__ReplicateResponse, last_batch_epoch),
+    NULL,
+    NULL,
+    0 | PROTOBUF_C_FIELD_FLAG_ONEOF,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
     "batches",
     1000,
     PROTOBUF_C_LABEL_NONE,
@@ -559,10 +571,11 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__replicate_response
 static const unsigned newswire__internal__v1__replicate_response__field_indices_by_name[] = {
   10,   /* field[10] = asked */
   9,   /* field[9] = base_offset */
-  15,   /* field[15] = batches */
+  16,   /* field[16] = batches */
   11,   /* field[11] = begin_at_offset */
   14,   /* field[14] = damaged_batch_epoch */
   3,   /* field[3] = high_watermark */
+  15,   /* field[15] = last_batch_epoch */
   2,   /* field[2] = leader_epoch */
   5,   /* field[5] = log_end_offset */
   4,   /* field[4] = log_start_offset */
@@ -577,8 +590,8 @@ static const unsigned newswire__internal__v1__replicate_response__field_indices_
 static const ProtobufCIntRange newswire__internal__v1__replicate_response__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 1000, 15 },
-  { 0, 16 }
+  { 1000, 16 },
+  { 0, 17 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__replicate_response__descriptor =
 {
@@ -588,7 +601,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__replicate_response__des
   "Newswire__Internal__V1__ReplicateResponse",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__ReplicateResponse),
-  16,
+  17,
   newswire__internal__v1__replicate_response__field_descriptors,
   newswire__internal__v1__replicate_response__field_indices_by_name,
   2,  newswire__internal__v1__replicate_response__number_ranges,

@@ -84,6 +84,12 @@ typedef enum {
     PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__DAMAGE_PRESENCE__CASE)
 } Newswire__Internal__V1__ReplicateResponse__DamagePresenceCase;
 
+typedef enum {
+  NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__LAST_BATCH_EPOCH_PRESENCE__NOT_SET = 0,
+  NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__LAST_BATCH_EPOCH_PRESENCE_LAST_BATCH_EPOCH = 16
+    PROTOBUF_C__FORCE_ENUM_TO_BE_INT_SIZE(NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__LAST_BATCH_EPOCH_PRESENCE__CASE)
+} Newswire__Internal__V1__ReplicateResponse__LastBatchEpochPresenceCase;
+
 struct  Newswire__Internal__V1__ReplicateResponse
 {
   ProtobufCMessage base;
@@ -112,10 +118,14 @@ struct  Newswire__Internal__V1__ReplicateResponse
   union {
     int32_t damaged_batch_epoch;
   };
+  Newswire__Internal__V1__ReplicateResponse__LastBatchEpochPresenceCase last_batch_epoch_presence_case;
+  union {
+    int32_t last_batch_epoch;
+  };
 };
 #define NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__replicate_response__descriptor) \
-    , {0,NULL}, 0, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0, NULL, (char *)protobuf_c_empty_string, {0,NULL}, {0,NULL}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__TRUNCATION_PRESENCE__NOT_SET, {0}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__BEGINNING_PRESENCE__NOT_SET, {0}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__DAMAGE_PRESENCE__NOT_SET, {0} }
+    , {0,NULL}, 0, 0, 0, 0, 0, 0, (char *)protobuf_c_empty_string, 0, NULL, (char *)protobuf_c_empty_string, {0,NULL}, {0,NULL}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__TRUNCATION_PRESENCE__NOT_SET, {0}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__BEGINNING_PRESENCE__NOT_SET, {0}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__DAMAGE_PRESENCE__NOT_SET, {0}, NEWSWIRE__INTERNAL__V1__REPLICATE_RESPONSE__LAST_BATCH_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 /* Newswire__Internal__V1__ReplicateRequest methods */
