@@ -3,6 +3,7 @@
 import contextlib
 import gzip
 import os
+import random
 import select
 import signal
 import socket
@@ -14,13 +15,14 @@ import grpc
 import pytest
 
 from Harness import kafka
-from Harness.bombs import MIB, bomb, zstd
+from Harness.bombs import MIB, bomb, empty_gzip, zstd
 from Harness.cluster import Cluster, peak_bytes, until
-from Harness.http2 import HEADERS_OF_CALL, PREFACE, SETTINGS, Peer, frame
-from Harness.records import produce_batches
+from Harness.http2 import HEADERS_OF_CALL, PREFACE, SETTINGS, Peer, data, frame, prefix
+from Harness.records import is_written, produce_batches
 from Harness.stubs import broker, coordinator, groups, metadata, types
 
 WIDE = 2000
+HEADERS_OF_GZIP = HEADERS_OF_CALL + b"\0\x0dgrpc-encoding\4gzip"
 
 pytestmark = pytest.mark.timed
 
@@ -216,11 +218,46 @@ def test_compressed_messages_that_hold_much_are_opened_one_at_a_time_and_may_be_
         assert {call.code() for call in calls} <= {grpc.StatusCode.NOT_FOUND, grpc.StatusCode.CANCELLED}
 
 
+def test_compressed_messages_that_hold_nothing_are_not_opened_on_the_loop(cluster):
+    packed = empty_gzip(2_000_000)
+    assert gzip.decompress(packed) == b""
+    streams = range(1, 24, 2)
+    with others_are_served(cluster), Peer(cluster) as peer:
+        peer.begin()
+        for stream in streams:
+            peer.send(frame(1, 4, stream, HEADERS_OF_GZIP) + data(stream, prefix(len(packed), True) + packed[:-1]))
+        peer.send(b"".join(frame(0, 1, stream, packed[-1:]) for stream in streams))
+        peer.await_headers(len(streams))
+
+
+def test_a_fetch_of_many_batches_that_take_long_to_decompress(cluster, name):
+    count = 400
+    cluster.create_topic(name, count)
+    batch = kafka.encode([kafka.Record(b"v")], codec=1, compress=lambda plain: empty_gzip(60_000) + gzip.compress(plain))
+    writes = (broker.ProduceRequest(topic=name, partition=n, batches=batch) for n in range(count))
+    with others_are_served(cluster):
+        assert all(map(is_written, cluster.broker().ProduceStream(writes, timeout=120)))
+    places = [broker.FetchPartition(topic=name, partition=n) for n in range(count)]
+    with others_are_served(cluster):
+        assert cluster.broker().Fetch(broker.FetchRequest(partitions=places), timeout=60).partitions[0].records
+
+
+def test_batches_that_take_long_to_compress_again_leave_threads_for_others(cluster, topic, name):
+    cluster.create_topic(f"{name}-gzip", **{"compression.type": "gzip"})
+    slow = kafka.encode([kafka.Record(bytes(random.choices(b"ACGT", k=120_000)))], codec=4, compress=lambda b: zstd([b]))
+    request = broker.ProduceRequest(topic=f"{name}-gzip", partition=0, batches=slow * 30)
+    calls = [cluster.broker().Produce.future(request, timeout=60) for _ in range(8)]
+    until("the first answer", lambda: any(call.done() for call in calls))
+    ordinary = kafka.encode([kafka.Record(os.urandom(20_000))], codec=1, compress=gzip.compress)
+    assert produce_batches(cluster, topic, ordinary).record_count == 1
+    assert sum(call.done() for call in calls) < 5
+    for call in calls:
+        call.cancel()
+
+
 def test_compressed_requests_that_never_end_count_towards_the_budget(tmp_path):
     packed = gzip.compress(bytes(4_000_000))
-    message = b"\1" + len(packed).to_bytes(4, "big") + packed
-    headers = HEADERS_OF_CALL + b"\0\x0dgrpc-encoding\4gzip"
-    calls = (frame(1, 4, stream, headers) + frame(0, 0, stream, message) for stream in range(1, 400, 2))
+    calls = (frame(1, 4, n, HEADERS_OF_GZIP) + data(n, prefix(len(packed), True) + packed) for n in range(1, 400, 2))
     with Cluster(tmp_path) as own, Peer(own) as peer:
         peer.send(PREFACE + SETTINGS + b"".join(calls))
         # Only a refusal answers a request that has not ended.

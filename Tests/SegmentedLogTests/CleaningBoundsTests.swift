@@ -2,6 +2,7 @@ import Model
 import RecordBatch
 import SegmentedLog
 import Simulation
+import Synchronization
 import Testing
 
 @Suite("What a cleaning may take, and when")
@@ -40,6 +41,26 @@ struct CleaningBoundsTests {
         return swaps
       }
     }
+  }
+
+  @Test("a step ends after what has been decompressed, however little was read")
+  func steps() throws {
+    let host = try CompactionTests.host()
+    for index in 0..<20 { try host.append(keyed([("\(index)", "v")], codec: .zstd)) }
+    try host.perform()
+    let opened = Mutex(0)
+    let codecs = RecordCodecs(
+      decompress: { _, _, _ in
+        opened.withLock { $0 += 1 }
+        return [UInt8](repeating: 0, count: 1 << 20)
+      }, compress: turningCodecs.compress)
+    let found = host.log.compactionPlan(now: host.now, highWatermark: host.log.logEndOffset)
+    let plan = try #require(found)
+    var cleaner = LogCleaner(
+      plan, on: host.disk, keyBytesMax: 1 << 20, secret: KeySecret(low: 1, high: 2), codecs: codecs)
+    var counts: Set<Int> = []
+    while case .working = try cleaner.step() { counts.insert(opened.withLock { exchange(&$0, with: 0) }) }
+    #expect(counts.max() == 1)
   }
 
   @Test("a mark stays as long as a replica has not got behind it, and is looked at again after a while")

@@ -42,6 +42,8 @@ struct BatchCleaning {
   let codecs: RecordCodecs
   /// The totals so far.
   var counts = Counts()
+  /// How much has been decompressed so far.
+  private(set) var openedBytes = 0
   private(set) var deleteHorizon: Timestamp?
   /// True if there are tombstones left, and all of them have expired but are needed by another replica.
   var keepsOnlyForReplicas: Bool { hasLateMarks && !hasOtherMarks }
@@ -85,6 +87,7 @@ struct BatchCleaning {
       // A batch that cannot be decompressed is kept; its keys were not mapped either.
       guard let bytes = try? batch.decompressed(with: codecs.decompress) else { return .same }
       opened = bytes
+      openedBytes += bytes.count
     }
     guard let opened else { return try clean(batch, batch.storedRecords) }
     return try opened.withUnsafeBytes { records in

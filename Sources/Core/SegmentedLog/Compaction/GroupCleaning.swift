@@ -66,7 +66,8 @@ struct GroupCleaning<Storage: CompactionStorage> {
   }
 
   mutating func step(_ cleaning: inout BatchCleaning, bytesMax: Int) throws(LogFailure) -> Outcome {
-    while readBytes < bytesMax {
+    let openedBefore = cleaning.openedBytes
+    while readBytes + cleaning.openedBytes - openedBefore < bytesMax {
       let extent = parts[part].extent
       guard let header = try scanner.checked(place, extent, plan.epochs) else {
         guard part + 1 < parts.endIndex else { return try finish(&cleaning) }

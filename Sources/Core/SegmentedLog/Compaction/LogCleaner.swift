@@ -36,8 +36,10 @@ public struct LogCleaner<Storage: CompactionStorage> {
   private var groups: [ArraySlice<CompactionPlan.Part>] = []
   private var cleaning: BatchCleaning?
   private var pass: CleanedPass
+  /// How much has been decompressed in this step of the mapping.
+  private var openedBytes = 0
 
-  /// The number of bytes to process per step.
+  /// The number of bytes to process per step, as they are read and as they are decompressed.
   private static var stepBytes: Int { 1 << 20 }
 
   /// Creates a pass for `plan` over the log in `storage`. The key map takes at most `keyBytesMax`.
@@ -86,7 +88,8 @@ public struct LogCleaner<Storage: CompactionStorage> {
       place = try search.start(for: max(plan.dirtyStart, extent.base), scanner: &scanner)
     }
     let stepEnd = place.position + Self.stepBytes
-    while place.position < stepEnd {
+    openedBytes = 0
+    while place.position + openedBytes < stepEnd {
       guard let header = try scanner.checked(place, extent, plan.epochs), header.baseOffset < plan.dirtyEnd else {
         phase = .mapping(
           nil, part: part + 1, LogPosition(offset: .zero, segment: SegmentID(.zero), position: 0))
@@ -108,20 +111,21 @@ public struct LogCleaner<Storage: CompactionStorage> {
   }
 
   /// Maps the keys of a batch. Returns the offset of the first key that did not fit.
-  private func note(
+  private mutating func note(
     _ header: RecordBatchHeader, at place: LogPosition, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Offset? {
     guard !BatchCleaning.isLeftAlone(header), header.recordsCount > 0 else { return nil }
     return try scanner.withBytes(at: place.position, count: header.sizeInBytes) { note(batch: $0) }
   }
 
-  private func note(batch bytes: UnsafeRawBufferPointer) -> Offset? {
+  private mutating func note(batch bytes: UnsafeRawBufferPointer) -> Offset? {
     guard let batch = try? RecordBatchView(bytes) else { return nil }
     guard batch.header.attributes.codec != CompressionCodec.none else {
       return note(batch.storedRecords, of: batch.header)
     }
     // A batch that cannot be decompressed will be kept unchanged.
     guard let opened = try? batch.decompressed(with: codecs.decompress) else { return nil }
+    openedBytes += opened.count
     return opened.withUnsafeBytes { note($0, of: batch.header) }
   }
 

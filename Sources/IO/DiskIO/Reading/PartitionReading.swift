@@ -5,6 +5,9 @@ public import SegmentedLog
 
 /// Whole batches of a log, in memory or as a range of the open segment file. They are sent without being decoded.
 public struct LogRead: Sendable {
+  /// Up to this size, batches are not left in their file: a caller that does not read could keep thousands open.
+  private static let copiedBytesMax = 16 << 10
+
   /// One or more whole batches. The first one contains the requested offset.
   public let batches: Payload
   /// The offset of the first record, which may be before the requested one.
@@ -25,7 +28,8 @@ public struct LogRead: Sendable {
 
   /// Reads and verifies the batches of `search`, as `BatchLookUp.read` does.
   ///
-  /// They are sent from `room`. Without one, they are verified in `scratch`, and read from `file` again when they are sent.
+  /// They are sent from `room`. Without one, they are verified in `scratch`, and copied or read from `file` again when they
+  /// are sent.
   fileprivate init?(
     _ search: BatchLookUp, of file: FileReference, into room: ByteSlice?, or scratch: @autoclosure () -> ByteSlice,
     from source: (Int, UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
@@ -38,6 +42,8 @@ public struct LogRead: Sendable {
     let bytes = memory[0..<found.sizeInBytes]
     if room != nil {
       self.init(found, in: .bytes(bytes))
+    } else if bytes.count <= Self.copiedBytesMax {
+      self.init(found, in: .bytes(ByteSlice(bytes.array)))
     } else {
       let range = FileRange(file: file, offset: found.start.position, count: bytes.count, checksum: bytes.checksum)
       self.init(found, in: .file(range))
@@ -415,6 +421,8 @@ extension PartitionLog {
   }
 
   private func rebuildIndexes(of segment: SegmentID) {
+    // Nobody would close the file again.
+    guard !isClosing else { return }
     // Every lookup that meets a wrong entry asks for this, and each time the whole segment would be read.
     let (folder, key) = (threads.gathering.value, files.key(.records(segment)))
     guard let work = log.indexRebuild(ofSegment: segment), folder.rebuilding.insert(key).inserted else { return }

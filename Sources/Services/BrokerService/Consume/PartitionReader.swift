@@ -143,6 +143,8 @@ final class PartitionReader {
     guard !isCancelled else { return }
     if isReadOutdated {
       dropPrepared()
+      // A follower may have yet to truncate its log for its new leader.
+      if let refusal = partition.state.notLeader() { return completion(.failed(refusal)) }
       // While the caller has paused, an unclean election may have replaced what it had read.
       if let refusal = partition.state.divergence(of: readIn, before: position, in: partition.log.epochs) {
         return completion(.failed(refusal))
@@ -249,7 +251,9 @@ final class PartitionReader {
       return completion(.answer(answer))
     }
     if read.batches.count <= Self.quickBytesMax {
-      let parts = PartsRead.take(from: read, into: emptyParts(for: read, bytesMax), .quick)
+      let parts = PartsRead.take(
+        from: read, into: emptyParts(for: read, bytesMax), partition.readAhead.allowance.renewed(at: partition.loop.now)
+      )
       if let parts = parts.present { return take(parts, bytesMax, completion) }
     }
     partition.readAhead.decodings.add { [self] done in

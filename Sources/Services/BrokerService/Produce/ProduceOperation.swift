@@ -141,28 +141,32 @@ final class ProduceOperation {
     }
     let now = wallClock()
     let effort = ProducePlan.effort(for: request, topic.configuration)
-    if effort == .little {
-      let allowance = request.batches.count > 0 ? lane.produceSpares.allowance.renewed(at: loop.now) : nil
+    let (allowance, mayCompress) = (
+      lane.produceSpares.allowance.renewed(at: loop.now), topic.configuration.codec != .none
+    )
+    if effort == .little, !mayCompress || allowance.hasTime {
       do throws(Refusal) {
+        let began = mayCompress ? monotonicNow() : nil
         try ProducePlan.add(
           request, to: &writes, topic: topic, now: now, keyless: keyless, allowance: allowance,
           memory: lane.produceSpares.batchMemory)
+        if let began { allowance.count(timeSince: began) }
         return beginWrites(topic)
       } catch {
         writes = []
         // A few compressed bytes can hold many records. Plan those off the loop.
-        guard allowance?.isUsedUp == true else { throw error }
+        guard allowance.isUsedUp else { throw error }
       }
     }
-    planBesideLoop(request, topic, at: now, keyless: keyless, mayGrow: effort == .repacking)
+    planBesideLoop(request, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
   }
 
   private func planBesideLoop(
     _ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, keyless: PartitionIndex,
-    mayGrow: Bool
+    isRepacking: Bool
   ) {
     let receivedBytes = request.batches.count
-    lane.heavyPlans.add(mayGrow: mayGrow, isWanted: { self.isAwaited }) {
+    lane.heavyPlans.add(isRepacking: isRepacking, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
         try ProducePlan.add(request, to: &writes, topic: topic, now: now, keyless: keyless, memory: ByteCutter())

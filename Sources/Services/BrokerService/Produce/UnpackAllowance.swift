@@ -1,6 +1,7 @@
 internal import Compression
 internal import Model
 internal import RecordBatch
+internal import Runtime
 
 /// Limits how many bytes one request's compressed records may expand to, so that a small request cannot take much time
 /// and memory. Belongs to the code that decompresses them.
@@ -10,13 +11,17 @@ internal import RecordBatch
 final class UnpackAllowance {
   private let batchBytesMax: Int
   private let bytesMax: Int
+  private let timeMax: Duration?
   private var bytes = 0
+  private var time = Duration.zero
   private var renewedAt = Instant(0)
   /// True if a batch was not decompressed because it would have exceeded the limit.
   private(set) var isUsedUp = false
 
-  /// The limit on an event loop: about a millisecond of work.
-  static var quick: UnpackAllowance { UnpackAllowance(bytesMax: 1 << 20, batchBytesMax: 1 << 20) }
+  /// The limit on an event loop: usually a millisecond of work, but gzip can take far longer for the same bytes.
+  static var quick: UnpackAllowance {
+    UnpackAllowance(bytesMax: 1 << 20, batchBytesMax: 1 << 20, timeMax: .milliseconds(5))
+  }
 
   /// The limit for a request with `count` bytes of batches: the maximum for one batch, plus 32 times the request's
   /// size.
@@ -30,14 +35,21 @@ final class UnpackAllowance {
     UnpackAllowance(bytesMax: 4 << 20, batchBytesMax: RecordBatchView.decompressedBytesMax)
   }
 
-  private init(bytesMax: Int, batchBytesMax: Int) {
+  private init(bytesMax: Int, batchBytesMax: Int, timeMax: Duration? = nil) {
     self.bytesMax = bytesMax
     self.batchBytesMax = batchBytesMax
+    self.timeMax = timeMax
   }
+
+  /// False once codecs have had their share of the time.
+  var hasTime: Bool { timeMax.map { time < $0 } ?? true }
+
+  /// Counts the time that a codec has taken.
+  func count(timeSince began: Instant) { time += monotonicNow() - began }
 
   /// Prepares for another request. Those within 10 ms share the limit, or a series of them could keep a loop busy.
   func renewed(at now: Instant) -> UnpackAllowance {
-    if now - renewedAt >= .milliseconds(10) { (bytes, renewedAt) = (0, now) }
+    if now - renewedAt >= .milliseconds(10) { (bytes, time, renewedAt) = (0, .zero, now) }
     isUsedUp = false
     return self
   }
@@ -49,10 +61,12 @@ final class UnpackAllowance {
     let left = bytes == 0 ? max(bytesMax, batchBytesMax) : bytesMax - bytes
     let allowed = min(limit, batchBytesMax, left)
     // A codec may decode a whole block before it finds that there is no room.
-    if left <= 0 {
+    if left <= 0 || !hasTime {
       isUsedUp = true
       throw .decompressionFailed("the batches before it have given \(bytes) bytes")
     }
+    let began = monotonicNow()
+    defer { count(timeSince: began) }
     do throws(CompressionError) {
       let opened = try codec.decompress(packed, limit: allowed)
       bytes += opened.count
