@@ -78,6 +78,17 @@ struct ReloadTests {
     #expect(try secondsUntilRemoval() == 20)
   }
 
+  @Test("the time for giving up partitions begins when a slow write lets the member be told")
+  mutating func slowRevocation() throws {
+    var other = Client("b")
+    try other.beat(&harness)
+    harness.writesAtOnce = false
+    _ = harness.send(.heartbeat(try member.heartbeat()))
+    harness.pass(.seconds(21))
+    harness.write()
+    #expect(try secondsUntilRemoval() == 20)
+  }
+
   @Test("partitions that were added meanwhile are assigned")
   mutating func topics() throws {
     harness.handle(.lost(Refusal(.coordinatorNotAvailable, "the log has no leader")))

@@ -3,7 +3,8 @@ internal import Model
 /// The state of a consumer group member. Decides what to tell the group's coordinator and how to react to its answers.
 ///
 /// It is `joining` (its next heartbeat has epoch 0, and it owns nothing), `member` (it has an epoch and may read what
-/// it owns), `leaving` (it owns nothing any more and says so) or `gone`.
+/// it owns), `dropping` (it has lost its partitions, and joins again once its reader could read new ones), `leaving` (it
+/// owns nothing any more and says so) or `gone`.
 ///
 /// Invariant: a revoked partition stays in `owned`, and so in every heartbeat, until its reader has released it. No
 /// other member gets it before that.
@@ -39,13 +40,14 @@ struct GroupMember {
     case acquire([TopicPartition])
     /// Stop reading these partitions, commit what was processed, then call `released`.
     case release([TopicPartition])
-    /// Stop reading these partitions immediately, without committing. Others may already own them.
+    /// Stop reading these partitions immediately, without committing. Others may already own them. Call `dropped` once
+    /// the reader has finished its current batch.
     case lose([TopicPartition])
     /// Report that the member cannot continue.
     case fail(NewswireError)
   }
 
-  private enum State: Hashable { case joining, member, leaving, gone }
+  private enum State: Hashable { case joining, member, dropping(joinAt: Instant), leaving, gone }
 
   /// If an unchanged answer arrives sooner than this, the next heartbeat is delayed.
   static let answerPauseMin: Duration = .milliseconds(200)
@@ -71,6 +73,10 @@ struct GroupMember {
   private var sessionTimeout: Duration = .seconds(45)
   private var failures = 0
   private var leftAt = Instant(0)
+  /// The number of a join that is unanswered although the member leaves.
+  private var lateJoin: Int?
+  /// True if that join may arrive after the latest heartbeat.
+  private var mayBeOvertaken = false
 
   init(topics: [String], isStatic: Bool, pause: RetryPause = RetryPause()) {
     self.topics = topics
@@ -86,9 +92,10 @@ struct GroupMember {
 
   /// Handles the answer to heartbeat `number`.
   mutating func answered(_ number: Int, _ answer: Answer, now: Instant) -> [Effect] {
+    if number == lateJoin { lateJoin = nil }
     guard number == latestNumber else { return [] }
     switch state {
-    case .gone: return []
+    case .gone, .dropping: return []
     case .leaving:
       state = .gone
       return []
@@ -113,13 +120,15 @@ struct GroupMember {
   mutating func failed(
     _ number: Int, _ error: NewswireError, now: Instant, using generator: inout some RandomNumberGenerator
   ) -> [Effect] {
+    if number == lateJoin { lateJoin = nil }
     guard number == latestNumber, state != .gone else { return [] }
     failures += 1
     let delay = pause.delay(attempt: failures, using: &generator)
     if state == .leaving {
       // Until the group has been told, nobody else gets the partitions. If it cannot be, the member's session expires.
       let isInTime = now + delay - leftAt < Self.farewellMax
-      if isInTime, error.isWorthRepeating { return [heartbeat(now: now, after: delay)] }
+      let isEarly = mayBeOvertaken && error.reason == .unknownMemberID
+      if isInTime, isEarly || error.isWorthRepeating { return [heartbeat(now: now, after: delay)] }
       state = .gone
       return []
     }
@@ -147,13 +156,21 @@ struct GroupMember {
     return reconcile() + [heartbeat(now: now)]
   }
 
+  /// The reader has finished with the partitions that were lost.
+  mutating func dropped(now: Instant) -> [Effect] {
+    guard case .dropping(let joinAt) = state else { return [] }
+    state = .joining
+    return [heartbeat(now: now, after: max(joinAt - now, .zero))]
+  }
+
   /// Leaves the group. All partitions must have been released.
   mutating func leave(now: Instant) -> [Effect] {
-    // A join in flight may still succeed, so the group must be told.
-    guard state == .member || (state == .joining && latestNumber > 0) else {
+    guard latestNumber > 0, state != .leaving, state != .gone else {
       state = .gone
       return []
     }
+    // A join in flight may still succeed, even after the group has been told.
+    if state == .joining, sentAt <= now { lateJoin = latestNumber }
     state = .leaving
     leftAt = now
     failures = 0
@@ -177,10 +194,10 @@ struct GroupMember {
   }
 
   private mutating func rejoin(now: Instant, after delay: Duration) -> [Effect] {
-    state = .joining
+    state = .dropping(joinAt: now + delay)
     epoch = nil
     lastContact = nil
-    return giveUpAll() + [heartbeat(now: now, after: delay)]
+    return owned.isEmpty ? giveUpAll() + dropped(now: now) : giveUpAll()
   }
 
   private mutating func giveUpAll() -> [Effect] {
@@ -199,9 +216,10 @@ struct GroupMember {
     switch state {
     case .joining: beat.topics = topics
     case .leaving:
+      mayBeOvertaken = lateJoin != nil
       beat.epoch = isStatic ? -2 : -1
       beat.timeout = max(.milliseconds(1), min(beat.timeout, leftAt + Self.farewellMax - sentAt))
-    case .member, .gone:
+    case .member, .dropping, .gone:
       beat.epoch = epoch ?? 0
       // The session counts from when the heartbeat before this one was sent, so it must outlast two waits.
       beat.wait = min(heartbeatInterval, sessionTimeout / 3)

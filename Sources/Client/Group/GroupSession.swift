@@ -159,7 +159,7 @@ final class GroupSession {
       case .send(let heartbeat, let delay): send(heartbeat, after: delay)
       case .acquire(let partitions): acquire(partitions)
       case .release(let partitions): release(partitions)
-      case .lose(let partitions): lose(partitions)
+      case .lose(let partitions): lose(partitions) { $0.perform($0.member.dropped(now: $0.loop.now)) }
       case .fail(let error):
         queue.finish(error)
         reading.close()
@@ -376,17 +376,22 @@ final class GroupSession {
       // Partitions that were already lost when this began have no token and count as released.
       let left = partitions.filter { session.progress[$0] === tokens[$0] }
       for partition in left { session.progress[partition] = nil }
+      session.commits.lose(left)
       then(session, left)
     }
-    if options.autoCommitInterval == nil { finish(.success(())) } else { commitProcessed(Set(tokens.keys), finish) }
+    guard options.autoCommitInterval == nil else { return commitProcessed(Set(tokens.keys), finish) }
+    // Commits that the application has begun still count.
+    commits.commit([:], isExplicit: false) { _ in finish(.success(())) }
   }
 
-  private func lose(_ partitions: [TopicPartition]) {
+  /// Stops reading without a commit. Calls `then` once the reader has finished its current batch.
+  private func lose(_ partitions: [TopicPartition], then: (@Sendable (GroupSession) -> Void)? = nil) {
     guard !partitions.isEmpty else { return }
     for partition in partitions { progress.removeValue(forKey: partition)?.revoke() }
     commits.lose(partitions)
     reading.unassign(partitions)
-    queue.withdraw(Set(partitions)) {}
+    let me = LoopBound(self, on: loop)
+    queue.withdraw(Set(partitions)) { if let then { me.execute(then) } }
     tell { await $0.onLost(partitions) }
   }
 

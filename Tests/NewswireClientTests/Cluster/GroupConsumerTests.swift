@@ -301,6 +301,28 @@ struct GroupConsumerTests {
     await cluster.stop()
   }
 
+  @Test("a partition is not given up before the commits that have begun are done")
+  func revokedWhileCommitting() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    try await fill(client, 0..<5, partitions: 1)
+    var options = GroupConsumerOptions()
+    options.autoCommitInterval = nil
+    let member = client.groupConsumer(group: "g", topics: ["t"], options)
+    for try await record in member.records where record.offset == 4 { break }
+    cluster.state.withLock { $0.groups["g"]!.holdsCommits = true }
+    let commit = Task { try await member.commit() }
+    try await Task.sleep(for: .milliseconds(200))
+    let closing = Task { try await member.close() }
+    try await Task.sleep(for: .milliseconds(300))
+    cluster.state.withLock { $0.groups["g"]!.holdsCommits = false }
+    try await commit.value
+    try await closing.value
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("a listener can close its member when partitions are revoked")
   func closedByListener() async throws {
     let cluster = try await FakeCluster()

@@ -81,8 +81,9 @@ struct GroupMemberTests {
   func fenced(reason: NewswireError.Reason) {
     var member = member()
     var random = FixedRandom()
-    let effects = member.failed(2, error(reason), now: .ms(10), using: &random)
-    #expect(effects.first == .lose([p[0], p[1]]))
+    // A reader that hangs would get partitions again, and not read them.
+    #expect(member.failed(2, error(reason), now: .ms(10), using: &random) == [.lose([p[0], p[1]])])
+    let effects = member.dropped(now: .ms(20))
     #expect(sent(effects)?.epoch == 0)
     #expect(sent(effects)?.topics == ["t"])
     #expect(member.owned.isEmpty)
@@ -102,7 +103,7 @@ struct GroupMemberTests {
     #expect(sent(later)!.timeout < .seconds(5))
     let over = member.failed(4, gone, now: .ms(45_000), using: &random)
     #expect(over.first == .lose([p[0], p[1]]))
-    #expect(sent(over)?.epoch == 0)
+    #expect(sent(member.dropped(now: .ms(45_000)))?.epoch == 0)
   }
 
   @Test("it reads no longer than its session lasts, whatever it waits for")
@@ -155,14 +156,15 @@ struct GroupMemberTests {
     #expect(member.isGone)
   }
 
-  @Test("one that is joining says that it leaves, since the join may succeed")
+  @Test("one that is joining says that it leaves, until the join cannot arrive after that")
   func leavesWhileJoining() {
     var random = FixedRandom()
     var member = GroupMember(topics: ["t"], isStatic: false)
     _ = member.start(now: .ms(0))
     #expect(sent(member.leave(now: .ms(1)))?.epoch == -1)
     #expect(member.answered(1, answer(1, p[0]), now: .ms(2)) == [])
-    #expect(member.failed(2, error(.unknownMemberID), now: .ms(3), using: &random) == [])
+    #expect(sent(member.failed(2, error(.unknownMemberID), now: .ms(3), using: &random))?.epoch == -1)
+    #expect(member.failed(3, error(.unknownMemberID), now: .ms(200), using: &random) == [])
     #expect(member.isGone)
   }
 

@@ -94,13 +94,14 @@ extension ActiveShard {
       toward: member.target, epoch: group.metadata.epoch, owned: owned, isFree: { group.owners[$0] == nil })
   }
 
-  /// Sets the member's assignment, and starts its rebalance timeout if it has new partitions to give up.
+  /// Sets the member's assignment, whose rebalance timeout starts once it can hear of new partitions to give up.
   mutating func setAssignment(of key: MemberKey, to assignment: MemberAssignment) {
     guard let before = table.groups[key.group]?.members[key.member]?.assignment, before != assignment else { return }
     emit(.assignmentChanged(key.group, key.member, assignment))
     guard before.pendingRevocation != assignment.pendingRevocation else { return }
     sessions[key, default: Session()].revokingWrite = outbox.comingWrite
-    watchRevocation(of: key)
+    untold.append((key, outbox.comingWrite))
+    deadlines.clear(.rebalance(key))
   }
 
   /// Starts the member's rebalance timeout, or stops it if it has no partitions to give up.

@@ -45,6 +45,8 @@ struct ActiveShard: Sendable {
   var commitNumbers = CommitNumbers()
   /// The members with a held heartbeat, by its token.
   var held: [RequestToken: MemberKey] = [:]
+  /// The members whose `revokingWrite` is pending, in the order of the writes.
+  var untold: [(key: MemberKey, write: WriteID)] = []
   var deadlines = Deadlines<Deadline>()
   /// The records emitted so far for the current event.
   private(set) var records: [GroupRecord] = []
@@ -121,7 +123,11 @@ struct ActiveShard: Sendable {
     }
   }
 
-  mutating func written(upTo id: WriteID, into effects: inout [GroupShard.Effect]) {
+  mutating func written(upTo id: WriteID, at now: Instant, into effects: inout [GroupShard.Effect]) {
+    instant = now
+    let told = untold.prefix { $0.write <= id }
+    untold.removeFirst(told.count)
+    for (key, write) in told where sessions[key]?.revokingWrite == write { watchRevocation(of: key) }
     outbox.written(upTo: id)
     commitNumbers.written(upTo: id)
     effects += outbox.takeReady()
@@ -129,7 +135,6 @@ struct ActiveShard: Sendable {
 
   /// Refuses all waiting requests, and returns what the next loading needs.
   mutating func abandon(_ refusal: Refusal, at now: Instant, into effects: inout [GroupShard.Effect]) -> Remains {
-    for (key, session) in sessions where session.revokingWrite > outbox.written { deadlines.clear(.rebalance(key)) }
     effects += outbox.takeAll(refusing: refusal)
     effects += held.keys.sorted().map { .reply($0, .failure(refusal)) }
     commitNumbers.undoUnwritten()

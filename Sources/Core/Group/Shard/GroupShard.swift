@@ -98,7 +98,7 @@ public struct GroupShard: Sendable {
       phase = .loading(GroupTable())
       effects.append(.append([.fenced(epoch, by: owner)], WriteID(1)))
     case .recordsReplayed(let records): replay(records, at: now, time: time, into: &effects)
-    case .written(let id): withActive { $0.written(upTo: id, into: &effects) }
+    case .written(let id): withActive { $0.written(upTo: id, at: now, into: &effects) }
     case .lost(let refusal):
       if case .active(var shard) = phase { remains = shard.abandon(refusal, at: now, into: &effects) }
       phase = .closed(refusal)

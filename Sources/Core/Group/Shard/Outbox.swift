@@ -11,7 +11,7 @@ struct Outbox: Sendable {
   private var parked: [ParkedAnswer] = []
   private var lastWrite = WriteID(0)
   /// The last write that is complete.
-  private(set) var written = WriteID(0)
+  private var written = WriteID(0)
 
   /// The ID that the next write will have.
   var comingWrite: WriteID { WriteID(lastWrite.rawValue + 1) }
