@@ -44,10 +44,10 @@ def numbers(cluster, topic, partition):
     return [int(record.value) for answer in cluster.broker().Consume(request, timeout=30) for record in answer.records]
 
 
-@pytest.mark.parametrize("is_numbered", [False, True])
-def test_a_stream_keeps_its_order_while_leaders_move(cluster, name, is_numbered):
+@pytest.mark.parametrize(("is_numbered", "under_way"), [(False, 100), (True, 5), (True, 200)])
+def test_a_stream_keeps_its_order_while_leaders_move(cluster, name, is_numbered, under_way):
     command(cluster, "topics", "create", name, "--partitions", "2", "--replication-factor", "2")
-    producer, under_way = (Numbered(cluster, name), 5) if is_numbered else (None, 100)
+    producer = Numbered(cluster, name) if is_numbered else None
     done, answers = threading.Event(), []
     with futures.ThreadPoolExecutor() as pool:
         writing = pool.submit(write, cluster, name, producer, under_way, done, answers)

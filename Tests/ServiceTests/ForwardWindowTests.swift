@@ -33,25 +33,26 @@ struct ForwardWindowTests {
 
     init(of place: TopicPartition) { self.place = place }
 
+    func answerLast() { window.leave(unanswered.removeLast()) }
     func answerAll() { while !unanswered.isEmpty { window.leave(unanswered.removeFirst()) } }
   }
 
   private func numbered(_ number: Int32) -> Write { Write(number: number, producer: one.behind(number)) }
 
-  /// True if the write may be sent immediately.
-  private func goes(_ window: ForwardWindow<Write>, _ place: TopicPartition, _ producer: ProducerStamp?) -> Bool {
+  /// True if a write to this broker may be appended immediately.
+  private func goes(_ window: ForwardWindow<Write>, _ place: TopicPartition) -> Bool {
     let count = Count()
-    window.whenFree(for: [place: producer]) { count.value += 1 }
+    window.whenFree(for: [place]) { count.value += 1 }
     return count.value == 1
   }
 
-  @Test("without numbers, one goes at a time to each partition")
-  func oneAtATime() {
+  @Test("a write to this broker waits for those to another one, in its partition alone", arguments: [false, true])
+  func ownWrites(isNumbered: Bool) {
     let window = ForwardWindow<Write> { _ in }
-    let ticket = window.enter(here, nil)
-    #expect(!goes(window, here, nil) && !goes(window, here, one) && goes(window, there, nil))
+    let ticket = window.enter(here, isNumbered ? one : nil)
+    #expect(!goes(window, here) && goes(window, there))
     window.leave(ticket)
-    #expect(goes(window, here, nil))
+    #expect(goes(window, here))
   }
 
   @Test("those without numbers that have gathered go together, up to a size, and never past a numbered one")
@@ -69,9 +70,9 @@ struct ForwardWindowTests {
     let leader = Leader(of: here)
     let window = leader.window
     let convoy = window.joinConvoy(to: here)
-    #expect(goes(window, here, nil) && window.joinConvoy(to: here) === convoy)
+    #expect(goes(window, here) && window.joinConvoy(to: here) === convoy)
     convoy.turnBack(Refusal(.notLeader, "another one leads"))
-    window.whenFree(for: [here: nil]) { window.enqueue(Write(number: 3), to: here) }
+    window.whenFree(for: [here]) { window.enqueue(Write(number: 3), to: here) }
     for number: Int32 in 1...2 {
       window.enqueue(turnedBack: Write(number: number), to: here)
       window.leaveConvoy(to: here)
@@ -94,34 +95,25 @@ struct ForwardWindowTests {
 
   @Test("of a numbered producer five go at once, and the next one when the oldest is answered")
   func window() {
-    let window = ForwardWindow<Write> { _ in }
-    var tickets: [ForwardWindow<Write>.Ticket] = []
-    for _ in 0..<5 {
-      #expect(goes(window, here, one))
-      tickets.append(window.enter(here, one))
-    }
-    let gone = Count()
-    window.whenFree(for: [here: one]) { gone.value += 1 }
-    for ticket in tickets[1...] { window.leave(ticket) }
-    #expect(gone.value == 0, "the oldest may have to be sent again")
-    window.leave(tickets[0])
-    #expect(gone.value == 1)
-    #expect(goes(window, here, nil))
+    let leader = Leader(of: here)
+    for number: Int32 in 0...5 { leader.window.enqueue(numbered(number), to: here) }
+    for _ in 1..<5 { leader.answerLast() }
+    #expect(leader.requests.count == 5, "the oldest may have to be sent again")
+    leader.answerLast()
+    #expect(leader.requests.last == [5])
   }
 
-  @Test("what is not numbered, or another producer's, waits for all before it in its partition alone")
+  @Test("what is not numbered, or another producer's, waits for all before it")
   func others() {
-    let window = ForwardWindow<Write> { _ in }
-    let first = window.enter(here, one)
-    let second = window.enter(here, one)
-    #expect(goes(window, there, nil) && goes(window, there, other))
-    #expect(!goes(window, here, other))
-    #expect(!goes(window, here, ProducerStamp(id: one.id, epoch: ProducerEpoch(1), baseSequence: 0)))
-    let gone = Count()
-    window.whenFree(for: [here: nil, there: nil]) { gone.value += 1 }
-    window.leave(second)
-    #expect(gone.value == 0)
-    window.leave(first)
-    #expect(gone.value == 1)
+    for producer in [nil, other, ProducerStamp(id: one.id, epoch: ProducerEpoch(1), baseSequence: 0)] {
+      let leader = Leader(of: here)
+      for write in [numbered(0), numbered(1), Write(number: 2, producer: producer)] {
+        leader.window.enqueue(write, to: here)
+      }
+      leader.answerLast()
+      #expect(leader.requests == [[0], [1]])
+      leader.answerLast()
+      #expect(leader.requests.last == [2])
+    }
   }
 }

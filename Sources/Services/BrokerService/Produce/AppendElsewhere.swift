@@ -16,6 +16,7 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
   /// Both are nil if the write has no order to keep.
   private var window: ProduceOperation.Window?
   private var convoy: Convoy?
+  private var refusal: Refusal?
   private var outcome: Result<ProduceAcknowledgement, Refusal>?
 
   fileprivate init(from home: EventLoop, to place: TopicPartition, _ owner: LoopBound<BrokerLane>) {
@@ -26,8 +27,9 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
 
   fileprivate func carry(
     _ write: BatchesToAppend, to place: TopicPartition, _ owner: LoopBound<BrokerLane>, for caller: any AppendCaller,
-    part: Int, in window: ProduceOperation.Window?
+    part: Int, in window: ProduceOperation.Window?, refusedWith refusal: Refusal?
   ) {
+    self.refusal = refusal
     self.write = write
     self.place = place
     self.owner = owner
@@ -40,7 +42,7 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
 
   private func arrive() {
     guard let write = write.take() else { return }
-    if let refusal = convoy?.refusal { return appended(part, .failure(refusal)) }
+    if let refusal = convoy?.refusal ?? refusal { return appended(part, .failure(refusal)) }
     owner.value.append(write, to: place, for: self)
   }
 
@@ -60,14 +62,15 @@ final class AppendElsewhere: AppendCaller, @unchecked Sendable {
 
 extension BrokerLanes {
   /// Appends to the replica of `place`, whichever loop owns it. Call it on `lane`, where `caller` is told the outcome.
+  /// A write with a `refusal` is only carried to another loop and back.
   func append(
     _ write: BatchesToAppend, to place: TopicPartition, from lane: BrokerLane, for caller: any AppendCaller,
-    part: Int = 0, in window: ProduceOperation.Window? = nil
+    part: Int = 0, in window: ProduceOperation.Window? = nil, refusedWith refusal: Refusal? = nil
   ) {
     let owner = owner(of: place)
     guard owner.loop !== lane.loop else { return lane.append(write, to: place, for: caller, part: part) }
     let spares = lane.produceSpares
     let carrier = spares.carriers.take(or: AppendElsewhere(from: lane.loop, to: place, owner))
-    carrier.carry(write, to: place, owner, for: caller, part: part, in: window)
+    carrier.carry(write, to: place, owner, for: caller, part: part, in: window, refusedWith: refusal)
   }
 }

@@ -48,8 +48,8 @@ final class ForwardWindow<Write: QueuedWrite> {
   private var ways: [TopicPartition: Way] = [:]
   private var convoys: [TopicPartition: (convoy: Convoy, unanswered: Int)] = [:]
   private var queues: [TopicPartition: Queue] = [:]
-  /// The next request, which waits for its turn: its partitions and producers, and what to run.
-  private var next: (writes: [TopicPartition: ProducerStamp?], body: () -> Void)?
+  /// The next request, which waits for its turn: its partitions, and what to run.
+  private var next: (places: [TopicPartition], body: () -> Void)?
 
   /// `send` gets the writes for one request when it is their turn, and calls `enter` unless it drops them.
   init(send: @escaping ([Write]) -> Void) { self.send = send }
@@ -57,10 +57,10 @@ final class ForwardWindow<Write: QueuedWrite> {
   /// True if no earlier write could be overtaken, so that `whenFree` would not wait.
   var isClear: Bool { ways.isEmpty && queues.isEmpty && convoys.isEmpty }
 
-  /// Calls `body` as soon as these writes to this broker cannot overtake earlier ones. The producer is nil for writes
-  /// without sequence numbers. Only one caller can wait at a time: the stream's next request.
-  func whenFree(for writes: [TopicPartition: ProducerStamp?], _ body: @escaping () -> Void) {
-    next = (writes, body)
+  /// Calls `body` as soon as writes to these replicas of this broker cannot overtake earlier ones. That holds for numbered
+  /// ones too: they take no ticket, so any number of them could. Only one caller can wait at a time: the stream's next request.
+  func whenFree(for places: [TopicPartition], _ body: @escaping () -> Void) {
+    next = (places, body)
     letNextGo()
   }
 
@@ -144,8 +144,8 @@ final class ForwardWindow<Write: QueuedWrite> {
   }
 
   private func letNextGo() {
-    guard let (writes, body) = next,
-      writes.allSatisfy({ mayGo($0, $1) && queues[$0] == nil && convoys[$0]?.convoy.refusal == nil })
+    guard let (places, body) = next,
+      places.allSatisfy({ ways[$0] == nil && queues[$0] == nil && convoys[$0]?.convoy.refusal == nil })
     else { return }
     next = nil
     body()

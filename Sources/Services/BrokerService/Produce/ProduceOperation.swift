@@ -298,10 +298,8 @@ final class ProduceOperation {
           recordIndexes: writes[index].recordIndexes))
     }
     guard let window, !window.isClear else { return handOver(topic) }
-    let places = writes.lazy.filter { self.staysHere($0.partition, topic) }.map {
-      (topic.place($0.partition), $0.producer)
-    }
-    window.whenFree(for: Dictionary(places) { $1 }) { [self] in handOver(topic) }
+    let places = writes.filter { staysHere($0.partition, topic) }.map { topic.place($0.partition) }
+    window.whenFree(for: places) { [self] in handOver(topic) }
   }
 
   private func handOver(_ topic: CalledTopic) {
@@ -327,7 +325,12 @@ final class ProduceOperation {
     let write = BatchesToAppend(
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
-    calls.lanes.append(write, to: topic.place(writes[index].partition), from: lane, for: self, part: index, in: window)
+    let place = topic.place(writes[index].partition)
+    // It only follows earlier ones. A failed replica would refuse it for its own sake, and the convoy would never end.
+    let refusal =
+      topic.leader(of: place.partition) == calls.id
+      ? nil : Refusal(.notLeader, "broker \(calls.id) does not lead \(topic.name)")
+    calls.lanes.append(write, to: place, from: lane, for: self, part: index, in: window, refusedWith: refusal)
   }
 
   func appended(_ index: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>) {

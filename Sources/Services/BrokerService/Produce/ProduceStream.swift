@@ -89,7 +89,8 @@ final class ProduceStream: StreamHandler, DeferredWork {
     finishIfDone()
   }
 
-  func onWritable() { holdCaller() }
+  /// The tick is ending, and has already passed its appends to the disk. Those that follow need another.
+  func onWritable() { if isPaused { lane.loop.schedule(after: .zero) { [self] in holdCaller() } } }
 
   func onClosed(_ end: CallEnd) { close() }
 
