@@ -123,7 +123,9 @@ extension Admin {
       replicationFactor: replicationFactor ?? 0)
     let request = NewswireV1.AlterTopicsRequest(topics: [change], validateOnly: validateOnly, requestID: requestID())
     let answer = try await cluster.call(.coordinator, NewswireV1.Coordinator.alterTopics, request)
-    return try only(answer.topics.map { ItemResult($0.topic, $0.error, $0.partitions) }).get()
+    let count = try only(answer.topics.map { ItemResult($0.topic, $0.error, $0.partitions) }).get()
+    if partitions != nil, !validateOnly { await cluster.lookUpAgain(name) }
+    return count
   }
 
   /// Describes the named topics and all their partitions. Throws if one of the topics does not exist.

@@ -158,6 +158,15 @@ final class Cluster: Sendable {
     }
   }
 
+  /// Brings what is known about a topic up to date, if that is possible now. Its watch would do that a moment later.
+  func lookUpAgain(_ topic: String) async {
+    guard (try? await run(link) { $0.cache.topics[topic] != nil }) == true,
+      let answer = try? await call(
+        .coordinator, NewswireV1.Metadata.describeTopics, .init(topics: [.init(topic: topic)]))
+    else { return }
+    try? await run(link) { $0.apply(.init(answer)) }
+  }
+
   /// Waits until a topic and the cluster's nodes are known.
   func resolve(_ topic: String) async throws -> MetadataCache.Topic {
     try checkOpen()

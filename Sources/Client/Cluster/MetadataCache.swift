@@ -64,7 +64,9 @@ struct MetadataCache {
   /// Incremented with each change.
   private(set) var version = 0
   private var nodesProgress = Progress(offset: -1)
-  /// The IDs of deleted topics, which nodes that are behind may still report.
+  /// The furthest that any update has been.
+  private var progress = Progress(offset: -1)
+  /// The IDs of topics that seem deleted, which nodes that are behind may still report. A node that is not behind knows better.
   private var gone: Set<TopicID> = []
   /// The last IDs of topics that a node did not know.
   private var dropped: [String: TopicID] = [:]
@@ -87,14 +89,16 @@ struct MetadataCache {
       topics[name] = nil
       changes.append(.deleted(name))
     }
-    for topic in update.topics where merge(topic) { changes.append(.topic(topic.name)) }
+    let isBehind = update.progress.map { $0 < progress }
+    progress = max(progress, update.progress ?? progress)
+    for topic in update.topics where merge(topic, isBehind: isBehind) { changes.append(.topic(topic.name)) }
     if !changes.isEmpty { version += 1 }
     return changes
   }
 
-  /// True if the update is newer, and has other brokers active. Addresses do not count: they vary with the listener.
+  /// True if the update is newer, and has other nodes active. Addresses do not count: they vary with the listener.
   func isBehind(_ update: Update) -> Bool {
-    func active(_ nodes: [Node]) -> Set<Int32> { Set(nodes.filter { $0.role == .broker && $0.isActive }.map(\.id)) }
+    func active(_ nodes: [Node]) -> Set<[Int32]> { Set(nodes.filter(\.isActive).map { [$0.role.rawValue, $0.id] }) }
     return update.progress ?? nodesProgress > nodesProgress && active(update.nodes) != active(nodes)
   }
 
@@ -164,9 +168,12 @@ struct MetadataCache {
     gone.insert(topic)
   }
 
-  private mutating func merge(_ fresh: Topic) -> Bool {
+  /// `isBehind` is nil if the node has not said how far it is.
+  private mutating func merge(_ fresh: Topic, isBehind: Bool?) -> Bool {
+    if isBehind == false { gone.remove(fresh.id) }
     guard !gone.contains(fresh.id) else { return false }
     guard var known = topics[fresh.name], known.id == fresh.id else {
+      if isBehind == true, topics[fresh.name] != nil { return false }
       if let replaced = topics[fresh.name]?.id ?? dropped[fresh.name], replaced != fresh.id { forget(replaced) }
       dropped[fresh.name] = nil
       topics[fresh.name] = fresh

@@ -39,7 +39,8 @@ final class MetadataWatch {
 
   /// Adds a topic to the watch.
   func include(_ topic: String) {
-    guard topics.insert(topic).inserted else { return }
+    // One malformed name would have the whole request refused.
+    guard (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
     if timer == nil { open(after: gathering) }
   }
 

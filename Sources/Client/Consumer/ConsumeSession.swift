@@ -284,7 +284,8 @@ final class ConsumeSession {
     if !wrong.isEmpty { wrong[partition] = nil }
     if let slice = answer.batches.slice, !slice.isEmpty {
       let batch = ConsumedBatch(
-        partition: partition, firstOffset: known ?? answer.logStartOffset, nextOffset: answer.nextOffset,
+        partition: partition, firstOffset: known ?? max(answer.logStartOffset, answer.firstBatchOffset ?? 0),
+        nextOffset: answer.nextOffset,
         highWatermark: answer.highWatermark,
         leaderEpoch: answer.leaderEpoch, timestampMin: known == nil ? stream.timestamps[partition] : nil, bytes: slice,
         progress: progress[partition])
@@ -297,10 +298,7 @@ final class ConsumeSession {
   /// misses nothing.
   private func noteStart(of partition: TopicPartition, _ answer: NewswireV1.ConsumeResponse, on stream: ConsumeStream) {
     guard let token = progress[partition], token.processed == nil, stream.fromEnd.contains(partition) else { return }
-    let first = answer.batches.slice.flatMap { slice in
-      slice.isEmpty ? nil : slice.withUnsafeBytes { $0.bigEndian(Int64.self, at: 0) }
-    }
-    token.advance(to: first ?? answer.nextOffset, leaderEpoch: answer.leaderEpoch)
+    token.advance(to: answer.firstBatchOffset ?? answer.nextOffset, leaderEpoch: answer.leaderEpoch)
   }
 
   /// Discards damaged data and reads the partition again.
@@ -402,5 +400,12 @@ extension StartPosition {
     case .offset(let offset): .offset(offset)
     case .timestamp(let time): .timestampMs(time)
     }
+  }
+}
+
+extension NewswireV1.ConsumeResponse {
+  /// The offset at which the batches begin; nil if there are none.
+  fileprivate var firstBatchOffset: Int64? {
+    batches.slice.flatMap { $0.count < 8 ? nil : $0.withUnsafeBytes { $0.bigEndian(Int64.self, at: 0) } }
   }
 }

@@ -10,7 +10,8 @@ internal import Bytes
 public struct ConsumedBatch: Sendable {
   /// The partition.
   public let partition: TopicPartition
-  /// The offset of the first requested record. Earlier records in the bytes are skipped.
+  /// The offset of the first requested record. Earlier records in the bytes are skipped. After a start by time,
+  /// it is that of the first record batch, whose older records are skipped too.
   public internal(set) var firstOffset: Int64
   /// The offset after the last of these records.
   public let nextOffset: Int64

@@ -139,10 +139,13 @@ extension FakeCluster {
     case .claimOffset(let offset)?: base = offset
     default: break
     }
+    let epoch = state.withLock { $0.topics[request.topic]?.epochs[partition] ?? 0 }
     return .init(
       topic: request.topic,
       partitions: [
-        .init(partition: Int32(partition), baseOffset: base, recordCount: count, replicas: 1, replicasSynced: 1)
+        .init(
+          partition: Int32(partition), baseOffset: base, recordCount: count, leaderEpoch: epoch, replicas: 1,
+          replicasSynced: 1)
       ])
   }
 
@@ -166,6 +169,7 @@ extension FakeCluster {
           let topic = state.withLock { $0.topics[asked.topic]! }
           let log = topic.logs[Int(asked.partition!)]
           answer.leaderEpoch = topic.epochs[Int(asked.partition!)]
+          try checkEpoch(of: asked, in: log)
           guard (log.start...log.end).contains(positions[index]) else {
             throw refusal(.offsetOutOfRange, ["log_start_offset": "\(log.start)", "log_end_offset": "\(log.end)"])
           }
@@ -187,6 +191,14 @@ extension FakeCluster {
       }
       try await Task.sleep(for: .milliseconds(2))
     }
+  }
+
+  /// Refuses a start behind records that a later leader has replaced.
+  private func checkEpoch(of asked: NewswireV1.ConsumePartition, in log: Log) throws {
+    guard case .offset(let offset)? = asked.start, let epoch = asked.leaderEpoch,
+      let later = log.batches.first(where: { Int32($0.bytes[15]) > epoch }), later.base < offset
+    else { return }
+    throw refusal(.fencedLeaderEpoch, ["end_offset": "\(later.base)"])
   }
 
   private func spoiled(_ batch: [UInt8]) -> [UInt8] {

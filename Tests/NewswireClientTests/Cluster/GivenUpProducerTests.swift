@@ -3,7 +3,7 @@ import NewswireClient
 import Synchronization
 import Testing
 
-@Suite("A producer that is let go, and a flush that is given up")
+@Suite("A producer that is let go, and a flush that is given up", .timeLimit(.minutes(2)))
 struct GivenUpProducerTests {
   @Test("what a producer was given is written, though nobody holds the producer any more")
   func letGo() async throws {
@@ -14,6 +14,27 @@ struct GivenUpProducerTests {
     let end = ContinuousClock.now + .seconds(10)
     while try cluster.values("t", 0).isEmpty, .now < end { try await Task.sleep(for: .milliseconds(5)) }
     #expect(try cluster.values("t", 0) == ["a"])
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a loss is told although the numbers have begun anew since, after records were given up")
+  func lostAfterGivingUp() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    let (told, teller) = AsyncStream.makeStream(of: LostRecords.self)
+    var options = ProducerOptions()
+    options.bufferBytes = .max
+    options.onLoss = { teller.yield($0) }
+    let producer = client.producer(options)
+    for value in ["a", "b", "c"] { try await producer.send(ProducerRecord(topic: "t", value: value)) }
+    cluster.state.withLock { $0.faults = [.refuse(.permissionDenied)] }
+    await #expect(throws: NewswireError.self) { try await producer.send(ProducerRecord(topic: "t", value: "d")) }
+    cluster.lose("t", 0, from: 1, knowsProducers: true)
+    try await producer.send(ProducerRecord(topic: "t", value: "e"))
+    let loss = await told.first { _ in true }
+    #expect(loss?.firstOffset == 1 && loss?.endOffset == 3)
     await client.close()
     await cluster.stop()
   }

@@ -62,6 +62,17 @@ struct MetadataCacheTests {
     #expect(cache.topics.isEmpty)
   }
 
+  @Test("a node that is behind does not replace a topic, and one that is not puts right what another has")
+  func staleReplacement() {
+    var cache = MetadataCache()
+    let current = MetadataCache.Update(topics: [topic(two, (2, 0))], progress: .init(offset: 9))
+    _ = cache.apply(current)
+    #expect(cache.apply(.init(topics: [topic(one, (1, 9))], progress: .init(offset: 5))) == [])
+    #expect(cache.apply(.init(topics: [topic(one, (1, 9))])) == [.topic("t")])
+    #expect(cache.apply(current) == [.topic("t")])
+    #expect(leaders(cache) == [2])
+  }
+
   @Test("a topic that one node did not know can return, and what replaces it stays")
   func dropped() {
     var cache = MetadataCache()

@@ -64,7 +64,7 @@ final class BufferPool: Sendable {
   private func buffer(_ size: Int) -> ByteStorage {
     let found = state.withLock { state -> IdleMemory.Block? in
       if let block = state.idle.take(size) { return block }
-      if state.outstandingBytes + state.idle.byteCount > bytesMax + Self.slackBytes { state.idle = IdleMemory() }
+      if state.outstandingBytes + state.idle.byteCount - Self.slackBytes > bytesMax { state.idle = IdleMemory() }
       return nil
     }
     let base = found?.base ?? .allocate(byteCount: size, alignment: 16)

@@ -97,9 +97,9 @@ extension ProduceSender {
   private func finish(
     _ run: ProduceRun, _ partition: TopicPartition, bytes: Int, _ result: Result<RecordMetadata, NewswireError>
   ) {
-    // Listeners first, so that they know every outcome by the time a flush returns.
-    tell(Acknowledged(run, partition, bytes: bytes, latency: loop.now - run.openedAt, result))
+    // A listener may send more, and must know every outcome by the time a flush returns.
     if case .failure(let error) = result { stopAfter(error) }
+    tell(Acknowledged(run, partition, bytes: bytes, latency: loop.now - run.openedAt, result))
     shared.settle(run, result)
   }
 
@@ -114,6 +114,7 @@ extension ProduceSender {
     guard scheduler.renumberable(slot) != nil else { return }
     if doubts[slot] != nil { return clearDoubt(slot) }
     if options.afterFailure == .stop { endAtGap(slot) }
+    acknowledged[slot]?.isUnchained = true
     if numbers[slot]?.beginAnew() != true {
       // All epochs of this ID are used up; a new ID starts at epoch 0.
       if let worn = numbers[slot].take() { identity?.discard(worn.next.id) }

@@ -9,6 +9,8 @@ struct AcknowledgedEnd: Hashable {
   let topicID: [UInt8]
   var offset: Int64
   var leaderEpoch: Int32
+  /// True once the sequence numbers have begun anew. A leader then takes the next records whether it has these or not.
+  var isUnchained = false
 }
 
 /// A suspicion that acknowledged records were lost, which is checked before the partition is renumbered.
@@ -46,8 +48,26 @@ extension ProduceSender {
     guard let offset, let answer else { return }
     let end = AcknowledgedEnd(
       topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
-    if let known = acknowledged[run.slot], known.topicID == topicID, known.offset >= end.offset { return }
+    if let known = acknowledged[run.slot], known.topicID == topicID {
+      guard known.isUnchained || known.offset < end.offset else { return }
+      if known.isUnchained, known.leaderEpoch != end.leaderEpoch { confirm(known, of: run.slot) }
+    }
     acknowledged[run.slot] = end
+  }
+
+  /// Checks that a new leader has the records up to `end`, while the partition goes on.
+  private func confirm(_ end: AcknowledgedEnd, of slot: Slot) {
+    ask(slot, end) { sender, finding in
+      let partition = sender.partition(of: slot)
+      switch finding {
+      case .kept: break
+      case .lost(let first):
+        sender.lost(
+          LostRecords(topic: partition.topic, partition: partition.partition, firstOffset: first, endOffset: end.offset)
+        )
+      case .unknown: sender.loop.schedule(after: Self.pause) { [weak sender] in sender?.confirm(end, of: slot) }
+      }
+    }
   }
 
   /// Notes that a leader has refused a partition's sequence numbers, unless records given up earlier already explain
@@ -62,11 +82,17 @@ extension ProduceSender {
     guard let doubt = doubts[slot], !doubt.isAsking else { return }
     guard let end = acknowledged[slot] else { return found(slot, .kept(isFollowed: true)) }
     doubts[slot]?.isAsking = true
-    let channels = link.channels(.broker)
-    let channel = leader(of: slot).map { link.route(to: $0).channel } ?? channels[0]
-    let partition = partition(of: slot)
+    ask(slot, end) { $0.found(slot, $1) }
+  }
+
+  /// Asks the partition's leader. Does not call `completion` once the producer has stopped.
+  private func ask(
+    _ slot: Slot, _ end: AcknowledgedEnd, completion: @escaping @Sendable (ProduceSender, LossFinding) -> Void
+  ) {
+    let channel = leader(of: slot).map { link.route(to: $0).channel } ?? link.channels(.broker)[0]
     let me = LoopBound(self, on: loop)
-    Self.ask(channel, partition, end) { finding in me.execute { $0.found(slot, finding) } }
+    Self.ask(channel, partition(of: slot), end) { finding in me.execute { if !$0.isStopped { completion($0, finding) } }
+    }
   }
 
   private static func ask(
@@ -112,7 +138,7 @@ extension ProduceSender {
   }
 
   private func found(_ slot: Slot, _ finding: LossFinding) {
-    guard !isStopped, let doubt = doubts[slot] else { return }
+    guard let doubt = doubts[slot] else { return }
     let end = acknowledged[slot]
     let (topic, partition) = (partition(of: slot).topic, partition(of: slot).partition)
     switch finding {
