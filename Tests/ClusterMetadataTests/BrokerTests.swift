@@ -197,8 +197,10 @@ struct BrokerTests {
   func producerIDs() throws {
     var cluster = try Cluster(brokers: 1)
     let epoch = try #require(cluster.image.broker(BrokerID(1))).epoch
-    #expect(try cluster.ask(.allocateProducerIDs(BrokerID(1), epoch)) == .producerIDsAllocated(0..<1000))
-    #expect(try cluster.ask(.allocateProducerIDs(BrokerID(1), epoch)) == .producerIDsAllocated(1000..<2000))
+    let request = MetadataRequest.allocateProducerIDs(BrokerID(1), epoch)
+    guard case .producerIDsAllocated(let first) = try cluster.ask(request) else { throw UnexpectedReply() }
+    #expect(first.count == 1000 && first.lowerBound > Int32.max, "beyond the ids that Kafka hands out")
+    #expect(try cluster.ask(request) == .producerIDsAllocated(first.upperBound..<first.upperBound + 1000))
     #expect(cluster.refusal(.allocateProducerIDs(BrokerID(1), BrokerEpoch(0)))?.reason == .fencedBrokerEpoch)
   }
 }

@@ -218,6 +218,16 @@ struct TopicTests {
     #expect(kept.first == "1")
   }
 
+  @Test("a request id that is used for ever new topics is remembered with the latest")
+  func reusedID() throws {
+    var policy = MetadataPolicy()
+    policy.topicsPerRequestMax = 2
+    var cluster = try Cluster(brokers: 1, policy: policy)
+    for number in 0...2 { try cluster.create("t\(number)", partitions: 1, requestID: "same") }
+    guard case .requestRemembered(let request)? = cluster.log.last else { throw UnexpectedReply() }
+    #expect(request.topics.map(\.name) == ["t1", "t2"])
+  }
+
   @Test("fewer requests are remembered if they name many topics")
   func boundedTopics() throws {
     var image = MetadataImage()

@@ -8,9 +8,11 @@ import grpc
 import pytest
 from google.protobuf.duration_pb2 import Duration
 
+from Harness import kafka
 from Harness.admin import again, every_log
+from Harness.bombs import snappy_far
 from Harness.cluster import Cluster, until
-from Harness.records import COMPACT, read_records
+from Harness.records import COMPACT, produce_batches, read_answers, read_records
 from Harness.stubs import broker, groups, types
 
 SETTINGS = {
@@ -231,3 +233,16 @@ def test_a_reader_reaches_its_end_although_compaction_has_made_one_gap_around_it
     answers = [first, *answers]
     assert answers[-1].end
     assert [record.offset for answer in answers for record in answer.records][:60] == list(range(60))
+
+
+def test_a_batch_that_its_codec_would_grow_beyond_a_message_can_still_be_read(cluster, name):
+    cluster.create_topic(name, **COMPACT, **{"retention.ms": "-1"})
+    value = random.randbytes(40_000) * 75
+    records = [kafka.Record(b"old", b"a"), kafka.Record(value, b"b"), kafka.Record(value, b"c")]
+    produce_batches(cluster, name, kafka.encode(records, codec=2, compress=lambda plain: snappy_far(plain, 40_000)))
+    for _ in range(2):
+        produce_batches(cluster, name, kafka.encode([kafka.Record(random.randbytes(17_000), b"a")]))
+    until("the old value is gone", lambda: read_records(cluster, name)[0].key == b"b")
+    assert [record.value for record in read_records(cluster, name)[:2]] == [value, value]
+    # A client accepts 4 MiB.
+    assert read_answers(cluster, name, types.RECORDS_FORM_BATCHES)

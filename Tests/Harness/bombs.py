@@ -80,10 +80,6 @@ def lz4_block(content):
 def snappy(parts):
     """A raw snappy block."""
     out, total = b"", sum(part if isinstance(part, int) else len(part) for part in parts)
-    size, number = b"", total
-    while number > 0x7F:
-        size, number = size + bytes([number & 0x7F | 0x80]), number >> 7
-    size += bytes([number])
     for part in parts:
         if isinstance(part, bytes):
             out += bytes([(len(part) - 1) << 2]) + part
@@ -92,7 +88,29 @@ def snappy(parts):
         whole, rest = divmod(part - 1, 64)
         out += (bytes([63 << 2 | 2]) + b"\x01\x00") * whole
         out += bytes([(rest - 1) << 2 | 2]) + b"\x01\x00" if rest else b""
-    return size + out
+    return snappy_size(total) + out
+
+
+def snappy_size(number):
+    size = b""
+    while number > 0x7F:
+        size, number = size + bytes([number & 0x7F | 0x80]), number >> 7
+    return size + bytes([number])
+
+
+def snappy_far(plain, period):
+    """A raw snappy block of bytes that mostly repeat after `period`, which may be more than an encoder's window."""
+    out, literal = [snappy_size(len(plain))], 0
+    for start in range(period, len(plain) + 64, 64):
+        is_repeated = start + 64 <= len(plain) and plain[start : start + 64] == plain[start - period : start - period + 64]
+        end = min(start, len(plain))
+        if literal < end and (is_repeated or end == len(plain)):
+            out.append(bytes([62 << 2]) + (end - literal - 1).to_bytes(3, "little") + plain[literal:end])
+            literal = end
+        if is_repeated:
+            out.append(bytes([63 << 2 | 2]) + period.to_bytes(2, "little"))
+            literal = start + 64
+    return b"".join(out)
 
 
 CODECS = {"gzip": (1, gzip), "snappy": (2, snappy), "lz4": (3, lz4), "zstd": (4, zstd)}

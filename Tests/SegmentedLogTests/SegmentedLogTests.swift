@@ -75,6 +75,15 @@ struct SegmentedLogTests {
     #expect(host.log.syncedEnd.offset == Offset(4))
   }
 
+  @Test("a segment is closed before its offsets are too many for its manifest")
+  func manyOffsets() throws {
+    let host = try SimulatedHost(LogConfiguration())
+    for _ in 0..<2 { try host.append(RecordBatchHeader.gap(Offset(0)..<Offset(1 << 30), leaderEpoch: .zero)) }
+    try host.perform()
+    try host.reopen()
+    #expect(host.log.logEndOffset == Offset(1 << 31))
+  }
+
   @Test("a segment is closed by size, by age, and when an index is full")
   func rolling() throws {
     let size = batch().count

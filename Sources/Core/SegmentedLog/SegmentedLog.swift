@@ -282,7 +282,7 @@ public struct SegmentedLog: Sendable {
       || now.rawValue &- active.createdAt.rawValue >= configuration.rollAge.milliseconds
       || index.offsetBytes + IndexLayout.offsetEntryBytes > configuration.indexBytesMax
       || index.timeBytes + 2 * IndexLayout.timeEntryBytes > configuration.indexBytesMax
-      || end.offset + Int64(batch.lastOffsetDelta) - active.base > Int64(Int32.max)
+      || end.offset + Int64(batch.lastOffsetDelta) - active.base >= Int64(Int32.max)
   }
 
   /// Closes the active segment durably and starts the next one.

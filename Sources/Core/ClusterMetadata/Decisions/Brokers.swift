@@ -161,7 +161,10 @@ extension Draft {
   /// Allocates a block of producer IDs to a broker.
   mutating func allocateProducerIDs(_ id: BrokerID, _ epoch: BrokerEpoch) throws(Refusal) -> Range<Int64> {
     try checkBroker(id, epoch: epoch)
-    let start = image.nextProducerID.rawValue
+    // Batches that are copied from another cluster keep their IDs. A producer that got the same one would have its first
+    // records taken for duplicates.
+    let first = 1 << 32 + Int64((image.cluster?.id.low ?? 0) % (1 << 36))
+    let start = image.nextProducerID.rawValue > 0 ? image.nextProducerID.rawValue : first
     let (end, overflow) = start.addingReportingOverflow(policy.producerIDBlock)
     guard !overflow else { throw Refusal(.resourceExhausted, "all producer ids have been given out") }
     emit(.producerIDsAllocated(end: ProducerID(end)))

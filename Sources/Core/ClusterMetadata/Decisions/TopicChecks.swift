@@ -33,7 +33,9 @@ extension Draft {
     _ call: RememberedCall, _ requestID: String?, _ outcomes: [RememberedRequest.TopicOutcome]
   ) {
     guard let requestID, !records.isEmpty || outcomes.count > succeeded(call, requestID).count else { return }
-    emit(.requestRemembered(RememberedRequest(id: "\(call.rawValue)/\(requestID)", topics: outcomes)))
+    // An ID that is used for ever new topics must not make a record that no node accepts.
+    let latest = Array(outcomes.suffix(policy.topicsPerRequestMax))
+    emit(.requestRemembered(RememberedRequest(id: "\(call.rawValue)/\(requestID)", topics: latest)))
   }
 
   /// Refuses a request with too many topics or an invalid request ID.

@@ -131,7 +131,17 @@ struct BatchCleaning {
     if kept.count == 0 { return mustStay(header) ? .changed(try batch.emptied()) : .gone }
     guard kept.count < header.recordsCount || horizon != nil else { return .same }
     return .changed(
-      try batch.keeping(kept, of: records, deleteHorizon: horizon, compressor: codecs.compress))
+      try fitted(try batch.keeping(kept, of: records, deleteHorizon: horizon, compressor: codecs.compress)))
+  }
+
+  /// The batch, with zstd if it has outgrown a message: its producer may have found repetitions that its own codec misses here.
+  private func fitted(_ batch: [UInt8]) throws(RecordBatchError) -> [UInt8] {
+    guard batch.count > TopicConfiguration.messageBytesLimit else { return batch }
+    return try batch.withUnsafeBytes { bytes in
+      Result { () throws(RecordBatchError) in
+        try RecordBatchView(bytes).recompressed(by: .zstd, decompressor: codecs.decompress, compressor: codecs.compress)
+      }
+    }.get()
   }
 
   private func isNewest(_ record: RecordView, at offset: Offset, in records: UnsafeRawBufferPointer) -> Bool {
