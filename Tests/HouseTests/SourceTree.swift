@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 
 /// The repository's files, for checking the house rules.
 enum SourceTree {
@@ -40,12 +41,19 @@ enum SourceTree {
 }
 
 extension SourceTree.File {
+  /// Many rules ask for the same files, and scanning takes a while without optimization.
+  private static let scanned = Mutex<[String: String]>([:])
+
   /// The text without comments and string literals. Line numbers are unchanged.
   ///
   /// This is precise enough for the house rules: interpolations count as part of their literal.
   var code: String {
-    var scanner = CodeScanner()
-    return scanner.codeOnly(of: text)
+    Self.scanned.withLock { scanned in
+      var scanner = CodeScanner()
+      let code = scanned[text] ?? scanner.codeOnly(of: text)
+      scanned[text] = code
+      return code
+    }
   }
 
   /// The imported modules with their line numbers.

@@ -50,7 +50,7 @@ public struct RecordBatchBuilder {
   /// Adds a record. A nil key or value is Kafka's null.
   public mutating func append(key: [UInt8]?, value: [UInt8]?, headers: [RecordHeader] = [], timestamp: Timestamp) {
     let endMax = sizeInBytes + Self.sizeMax(keyBytes: key?.count ?? 0, valueBytes: value?.count ?? 0, headers: headers)
-    if endMax > bytes.count { bytes.append(contentsOf: repeatElement(0, count: endMax - bytes.count)) }
+    if endMax > bytes.count { bytes += [UInt8](repeating: 0, count: max(endMax - bytes.count, bytes.count)) }
     let fits = bytes.withUnsafeMutableBytes {
       writer.append(key: key, value: value, headers: headers, timestamp: timestamp, to: $0)
     }

@@ -252,7 +252,7 @@ enum SystemCalls {
   }
 
   /// `bytes` with zeros up to the end of a block. One that is only partly overwritten would have to be read first.
-  static func wholeBlocks(_ bytes: [UInt8]) -> [UInt8] { bytes + repeatElement(0, count: -bytes.count & 4095) }
+  static func wholeBlocks(_ bytes: [UInt8]) -> [UInt8] { bytes + [UInt8](repeating: 0, count: -bytes.count & 4095) }
 
   /// Renames the file written by `writeBeside` to `name`, without syncing the folder.
   ///
