@@ -1,14 +1,15 @@
 """While a node stays away, what does not need it goes on, and waiting for it costs little."""
 
 import os
+import shutil
 import signal
 import time
 
 import pytest
 
 from Harness.admin import active, partition
-from Harness.cluster import Cluster, until
-from Harness.records import Numbered, record
+from Harness.cluster import Cluster, suspend, until
+from Harness.records import Numbered, is_written, record
 from Harness.stubs import broker
 
 
@@ -71,3 +72,27 @@ def test_groups_write_little_while_the_coordinator_is_away(tmp_path):
         before = end()
         time.sleep(5)
         assert end() - before < 8
+
+
+def test_brokers_serve_on_while_the_coordinator_runs_without_its_disk(tmp_path):
+    with Cluster(tmp_path) as cluster:
+        def restart_coordinator(change):
+            suspend(cluster.pid("coordinator-1"))
+            change()
+            cluster.restart("coordinator-1")
+
+        def write(topic):
+            request = broker.ProduceRequest(topic=topic, records=[record(b"v")])
+            assert is_written(cluster.broker().Produce(request, timeout=30))
+
+        cluster.create_topic("t")
+        pid, folder, aside = cluster.pid("broker-1"), cluster.data / "coordinator-1/data", tmp_path / "aside"
+        restart_coordinator(lambda: folder.rename(aside))
+        until("the broker's complaint", lambda: "disk belongs to cluster" in (cluster.data / "run/broker-1.log").read_text())
+        assert (cluster.data / "run/coordinator-1.log").read_text().count("new cluster created") == 2
+        write("t")
+        restart_coordinator(lambda: (shutil.rmtree(folder), aside.rename(folder)))
+        until("the coordinator", cluster.is_serving)
+        cluster.create_topic("later")
+        write("later")
+        assert cluster.pid("broker-1") == pid

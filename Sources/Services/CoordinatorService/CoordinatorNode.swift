@@ -91,7 +91,7 @@ public final class CoordinatorNode: NodeService {
   public func register(on router: inout Router, listener: String) {
     AdminCalls(
       metadata: requests, view: environment.view, progress: progress,
-      logEnds: logEnds
+      logEnds: logEnds, logger: environment.logger
     ).register(on: &router)
     LifecycleCalls(metadata: requests, view: environment.view, progress: progress).register(on: &router)
     FeedCalls(host: host, view: environment.view).register(on: &router)

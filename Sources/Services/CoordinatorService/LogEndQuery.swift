@@ -23,6 +23,7 @@ struct LogEndQuery: Sendable {
   }
 
   private static let timeout = Duration.seconds(3)
+  private static let pageCount = 1000
 
   let channels: NodeChannels
   let loop: EventLoop
@@ -40,7 +41,7 @@ struct LogEndQuery: Sendable {
         guard let broker = image.broker(id), broker.availability != .fenced,
           let address = broker.registration.listeners.first
         else { continue }
-        group.addTask { (id, (try? await self.ends(of: places, at: address)) ?? Answer(unknown: places)) }
+        group.addTask { (id, await self.ends(ofAll: places, at: address)) }
       }
       for await (broker, found) in group {
         for (place, end) in found.ends { findings.ends[place, default: [:]][broker] = end }
@@ -51,7 +52,21 @@ struct LogEndQuery: Sendable {
     return findings
   }
 
-  private func ends(of places: [TopicPartition], at address: ListenerAddress) async throws -> Answer {
+  /// Asks for a page at a time: a broker describes all that a request names, whatever fits into its answer.
+  private func ends(ofAll places: [TopicPartition], at address: ListenerAddress) async -> Answer {
+    var all = Answer()
+    for page in places.chunks(ofCount: Self.pageCount) {
+      guard let found = try? await ends(of: page, at: address) else {
+        all.unknown += places[page.startIndex...]
+        break
+      }
+      all.ends.merge(found.ends) { $1 }
+      all.unknown += found.unknown
+    }
+    return all
+  }
+
+  private func ends(of places: ArraySlice<TopicPartition>, at address: ListenerAddress) async throws -> Answer {
     let byTopic = Dictionary(grouping: places, by: \.topic).sorted { $0.key < $1.key }
     var request = NewswireV1.DescribeLogsRequest(
       topics: byTopic.map { topic, places in

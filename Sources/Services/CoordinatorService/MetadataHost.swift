@@ -153,6 +153,7 @@ final class MetadataHost {
       // Publish the image before replying, so that callers find their change in the metadata.
       if case .recordsCommitted(let records, let offset) = events[next] {
         tail.append(records.map(MetadataCodec.encode), at: offset)
+        for record in records { logger.note(record, before: view.image) }
         view.publish(core.committed)
       }
       for effect in effects { carryOut(effect) }

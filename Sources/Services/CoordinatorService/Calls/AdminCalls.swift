@@ -2,6 +2,7 @@ internal import ClusterMetadata
 internal import Messages
 internal import Model
 internal import Node
+internal import Observability
 internal import Runtime
 internal import Transport
 
@@ -13,6 +14,7 @@ struct AdminCalls {
   let progress: MetadataProgress
   /// Asks brokers for the ends of their logs.
   let logEnds: LogEndQuery
+  let logger: Logger
 
   func register(on router: inout Router) {
     router.unary(NewswireV1.Coordinator.createTopics) { [self] request, _ in try await createTopics(request) }

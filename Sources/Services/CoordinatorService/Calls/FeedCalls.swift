@@ -42,7 +42,7 @@ struct FeedCalls {
       throw Refusal(
         .clusterMismatch,
         "the node's metadata belongs to another cluster, not this one (\(image.cluster.map { "\($0.id)" } ?? "none"))",
-        field: "cluster_id")
+        metadata: ["cluster_id": image.cluster.map { "\($0.id)" } ?? ""], field: "cluster_id")
     }
     var next = MetadataOffset(max(request.nextOffset, 0))
     try await host.run { [next] in

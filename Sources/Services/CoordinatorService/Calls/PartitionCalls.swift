@@ -2,6 +2,7 @@ internal import ClusterMetadata
 internal import Messages
 internal import Model
 internal import Node
+internal import Observability
 
 /// The calls of `newswire.v1.Coordinator` for the leaders and replicas of partitions.
 extension AdminCalls {
@@ -68,10 +69,17 @@ extension AdminCalls {
         .brokerNotAvailable,
         "broker \(silent) is alive, but has not said how long its log is; try again, or stop it to do without it")
     } ask: { targets in
-      try await metadata.electLeaders(
-        ElectLeaders(partitions: targets, kind: .unclean(found.ends), validateOnly: validateOnly)
-      ).map { .success($0) }
+      let outcomes = try await metadata.electLeaders(
+        ElectLeaders(partitions: targets, kind: .unclean(found.ends), validateOnly: validateOnly))
+      if !validateOnly { for outcome in outcomes { logUnclean(elected(outcome, in: view.image)) } }
+      return outcomes.map { .success($0) }
     }
+  }
+
+  private func logUnclean(_ elected: API.ElectedLeader) {
+    guard elected.error == nil else { return }
+    logger.notice(
+      "unclean election", ["partition": "\(elected.topic)-\(elected.partition)", "leader": "\(elected.leaderID)"])
   }
 
   private func place(of target: ElectLeaders.Target, in image: MetadataImage) -> TopicPartition? {

@@ -23,7 +23,7 @@ public struct MetadataReplica: Sendable {
   }
 
   /// Follows the feed until the task is cancelled. Throws only errors that no retry can fix: a record that this program
-  /// does not understand, or another cluster's metadata.
+  /// does not understand, or another history of this cluster's metadata.
   public func run() async throws {
     var last = LastRecord()
     while !Task.isCancelled {
@@ -34,7 +34,11 @@ public struct MetadataReplica: Sendable {
       } catch is CancellationError {
         return
       } catch let status as Status where status.refusal?.reason == .clusterMismatch {
-        throw status
+        guard status.refusal?.metadata["cluster_id"] != nil else { throw status }
+        logger.once(
+          key: "another cluster", .error,
+          "the coordinator belongs to another cluster: if it has lost its data folder, mount or restore that",
+          ["cause": "\(status.message)"])
       } catch {
         logger.info("metadata feed interrupted", ["cause": "\(error)"])
       }
