@@ -2,6 +2,8 @@
 
 import contextlib
 
+import pytest
+
 from Harness.bombs import MIB
 from Harness.cluster import Cluster, peak_bytes, resident_bytes
 from Harness.http2 import HEADERS_OF_CALL, Peer, data, frame, prefix
@@ -23,11 +25,18 @@ def test_a_size_that_is_only_announced_holds_no_memory_of_earlier_requests(tmp_p
         assert peak_bytes(cluster.pid("broker-1")) < 280 * MIB
 
 
-def test_large_headers_count_towards_the_budget(tmp_path):
+@pytest.mark.parametrize("as_trailers", [False, True])
+def test_large_headers_take_bounded_memory(tmp_path, as_trailers):
     # A field of 3,500 bytes enters HPACK's table, and a byte repeats it.
     field, repeated = b"\x40\x01x\x7f\xad\x1a" + b"v" * 3500, b"\xbe"
-    unindexed = b"\x83\x87\x04\x1b/newswire.v1.Broker/Produce\x01\x01a\x0f\x10\x10application/grpc"
-    calls = b"".join(frame(1, 4, n, unindexed + (field if n == 1 else repeated * 4)) for n in range(1, 2000, 2))
+    unindexed = b"\x83\x87\x04\x1c/grpc.health.v1.Health/Watch\x01\x01a\x0f\x10\x10application/grpc"
+
+    def call(stream, fields):
+        if not as_trailers:
+            return frame(1, 4, stream, unindexed + fields)
+        return frame(1, 4, stream, unindexed) + data(stream, prefix(0)) + frame(1, 5, stream, fields)
+
+    calls = b"".join(call(n, field if n == 1 else repeated * 4) for n in range(1, 1900, 2))
     with Cluster(tmp_path, environment=SMALL_BUDGET) as cluster, contextlib.ExitStack() as stack:
         cluster.create_topic("t")
         before = resident_bytes(cluster.pid("broker-1"))
@@ -36,7 +45,7 @@ def test_large_headers_count_towards_the_budget(tmp_path):
             peer.begin()
             assert peer.send(calls)
             peer.await_pong()
-        # All headers together have 140 MB.
+        # All headers together have 130 MB.
         assert resident_bytes(cluster.pid("broker-1")) - before < 70 * MIB
         assert is_written(cluster.broker().Produce(broker.ProduceRequest(topic="t", records=[record(b"v")]), timeout=20))
 

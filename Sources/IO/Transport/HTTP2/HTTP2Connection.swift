@@ -94,6 +94,9 @@ final class HTTP2Connection {
       staging: tls == nil ? nil : buffers.staging)
   }
 
+  /// True if the peer has closed the connection without a word.
+  var wasProbe: Bool { connection.wasProbe }
+
   /// Receives the socket's events, for links that are not sockets.
   var socketDelegate: any TCPSocketDelegate { connection }
 

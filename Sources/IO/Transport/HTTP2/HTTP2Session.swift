@@ -510,7 +510,7 @@ extension HTTP2Session {
   }
 
   private func requestReceived(_ stream: HTTP2Stream) {
-    guard openStreams <= limits.streamsMax, stream.chargeHeaders() else { return stream.refuse() }
+    guard stream.admitHeaders(), openStreams <= limits.streamsMax else { return stream.refuse() }
     delegate?.requestReceived(stream, headers: stream.incoming)
   }
 

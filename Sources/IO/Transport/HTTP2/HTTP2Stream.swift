@@ -33,6 +33,8 @@ final class HTTP2Stream {
   private(set) var incoming = HeaderBlock()
   private var hasFinalHeaders = false
   private var chargedHeaderBytes = 0
+  /// Server: the size of the request's trailers, which are not kept; nil until its headers are complete.
+  private var trailerBytes: Int?
   private var assembler: MessageAssembler
   private var isDiscarding = false
   private var discarded = 0
@@ -243,7 +245,7 @@ final class HTTP2Stream {
     self.id = id
     generation &+= 1
     forgetHeaders()
-    hasFinalHeaders = false
+    (hasFinalHeaders, trailerBytes) = (false, nil)
     assembler.reset()
     isDiscarding = false
     discarded = 0
@@ -264,7 +266,11 @@ final class HTTP2Stream {
 
   /// Adds a field to the header block being received. Returns false to give up the stream.
   func fieldReceived(_ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, listBytesMax: Int) -> Bool {
-    Unmanaged.passUnretained(incoming)._withUnsafeGuaranteedRef { block in
+    if let before = trailerBytes {
+      trailerBytes = before + name.count + value.count + 32
+      return before <= listBytesMax * 16
+    }
+    return Unmanaged.passUnretained(incoming)._withUnsafeGuaranteedRef { block in
       if block.listBytes + name.count + value.count + 32 > listBytesMax {
         block.countOnly(nameCount: name.count, valueCount: value.count)
         return block.listBytes <= listBytesMax * 16
@@ -274,8 +280,10 @@ final class HTTP2Stream {
     }
   }
 
-  /// Server: counts large headers towards the budget until the stream ends. Returns false if there is no room.
-  func chargeHeaders() -> Bool {
+  /// Server: the headers are complete. Large ones count towards the budget until the stream ends. Returns false if there
+  /// is no room.
+  func admitHeaders() -> Bool {
+    trailerBytes = 0
     guard incoming.listBytes > Self.freeHeaderBytesMax else { return true }
     let bytes = min(incoming.listBytes, headerListBytesMax)
     guard MemoryBudget.received.hasRoom(for: bytes) else { return false }

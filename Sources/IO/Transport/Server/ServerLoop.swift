@@ -68,7 +68,7 @@ final class ServerLoop {
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) {
     guard connections.removeValue(forKey: ObjectIdentifier(connection)) != nil else { return }
     shared.releaseConnection(on: number)
-    if !wasReady {
+    if !wasReady, !connection.wasProbe {
       shared.report(
         ConnectionReport(kind: .handshakeFailed, remoteAddress: connection.remoteAddress, reason: reason))
     } else if connection.session.failure != nil {

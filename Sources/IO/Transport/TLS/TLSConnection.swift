@@ -67,6 +67,10 @@ final class TLSConnection: TCPSocketDelegate {
   /// True if the connection has used its share of this tick. What it sends can cause more, and mark it again.
   var isPostponed = false
   private var isWriting = false
+  private var hasReceived = false
+  /// True if the peer has closed the connection without a word, to see whether the port is open.
+  var wasProbe: Bool { !hasReceived && hasPeerEnded }
+  private var hasPeerEnded = false
   private var use = Use.trimmed
   private var late: [UInt8] = []
   private var lingerTimer: LoopTimer?
@@ -130,6 +134,7 @@ final class TLSConnection: TCPSocketDelegate {
   // MARK: From the socket
 
   func received(_ bytes: UnsafeMutableRawBufferPointer) {
+    hasReceived = true
     guard let tls else { return receivedInTheClear(bytes) }
     guard phase == .handshake || phase == .open else { return }
     bio.pointee.input = UnsafeRawPointer(bytes.baseAddress)
@@ -144,10 +149,12 @@ final class TLSConnection: TCPSocketDelegate {
   }
 
   func readEnded() {
+    hasPeerEnded = true
     close("the peer closed the connection")
   }
 
   func closed(_ error: RuntimeError?) {
+    if error != nil { hasPeerEnded = true }
     phase = .closed
     lingerTimer?.cancel()
     buffers.forget(self)
