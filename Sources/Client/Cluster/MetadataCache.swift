@@ -37,6 +37,9 @@ struct MetadataCache {
     var recoveryEpoch: Int32 = 0
     var offset: Int64
 
+    /// For a node that has not said how far it is.
+    static let unknown = Progress(offset: -1)
+
     static func < (one: Self, other: Self) -> Bool {
       (one.recoveryEpoch, one.offset) < (other.recoveryEpoch, other.offset)
     }
@@ -63,11 +66,12 @@ struct MetadataCache {
   private(set) var nodes: [Node] = []
   /// Incremented with each change.
   private(set) var version = 0
-  private var nodesProgress = Progress(offset: -1)
-  /// The furthest that any update has been.
-  private var progress = Progress(offset: -1)
-  /// The IDs of topics that seem deleted, which nodes that are behind may still report. A node that is not behind knows better.
-  private var gone: Set<TopicID> = []
+  private var nodesProgress = Progress.unknown
+  /// The IDs of deleted topics, which nodes that are behind may still report, and how far the node was that told. One that
+  /// is further knows better: a backup may have brought the topic back.
+  private var gone: [TopicID: Progress] = [:]
+  /// How far the node was from which each topic's ID is known.
+  private var learnedAt: [String: Progress] = [:]
   /// The last IDs of topics that a node did not know.
   private var dropped: [String: TopicID] = [:]
   private static let goneMax = 10_000
@@ -83,15 +87,14 @@ struct MetadataCache {
         changes.append(.nodes)
       }
     }
+    let progress = update.progress ?? .unknown
     for id in update.deleted {
-      forget(id)
+      forget(id, at: progress)
       guard let name = topics.values.first(where: { $0.id == id })?.name else { continue }
-      topics[name] = nil
+      (topics[name], learnedAt[name]) = (nil, nil)
       changes.append(.deleted(name))
     }
-    let isBehind = update.progress.map { $0 < progress }
-    progress = max(progress, update.progress ?? progress)
-    for topic in update.topics where merge(topic, isBehind: isBehind) { changes.append(.topic(topic.name)) }
+    for topic in update.topics where merge(topic, at: progress) { changes.append(.topic(topic.name)) }
     if !changes.isEmpty { version += 1 }
     return changes
   }
@@ -106,7 +109,7 @@ struct MetadataCache {
   mutating func drop(_ topic: String) {
     guard let known = topics.removeValue(forKey: topic) else { return }
     if dropped.count >= Self.goneMax { dropped = [:] }
-    dropped[topic] = known.id
+    (dropped[topic], learnedAt[topic]) = (known.id, nil)
     version += 1
   }
 
@@ -163,18 +166,19 @@ struct MetadataCache {
     nodes.first { $0.role == role && $0.id == id }?.address
   }
 
-  private mutating func forget(_ topic: TopicID) {
-    if gone.count >= Self.goneMax { gone = [] }
-    gone.insert(topic)
+  private mutating func forget(_ topic: TopicID, at progress: Progress) {
+    if gone.count >= Self.goneMax { gone = [:] }
+    gone[topic] = progress
   }
 
-  /// `isBehind` is nil if the node has not said how far it is.
-  private mutating func merge(_ fresh: Topic, isBehind: Bool?) -> Bool {
-    if isBehind == false { gone.remove(fresh.id) }
-    guard !gone.contains(fresh.id) else { return false }
+  private mutating func merge(_ fresh: Topic, at progress: Progress) -> Bool {
+    guard gone[fresh.id].map({ progress > $0 }) ?? true else { return false }
     guard var known = topics[fresh.name], known.id == fresh.id else {
-      if isBehind == true, topics[fresh.name] != nil { return false }
-      if let replaced = topics[fresh.name]?.id ?? dropped[fresh.name], replaced != fresh.id { forget(replaced) }
+      guard progress >= learnedAt[fresh.name] ?? .unknown else { return false }
+      if let replaced = topics[fresh.name]?.id ?? dropped[fresh.name], replaced != fresh.id {
+        forget(replaced, at: progress)
+      }
+      (gone[fresh.id], learnedAt[fresh.name]) = (nil, progress)
       dropped[fresh.name] = nil
       topics[fresh.name] = fresh
       return true

@@ -92,7 +92,10 @@ extension MetadataCache.Update {
   }
 
   init(_ answer: NewswireV1.DescribeTopicsResponse) {
-    self.init(topics: answer.topics.compactMap { MetadataCache.Topic($0) })
+    self.init(
+      topics: answer.topics.compactMap { MetadataCache.Topic($0) },
+      progress: answer.metadataOffset > 0
+        ? .init(recoveryEpoch: answer.recoveryEpoch, offset: answer.metadataOffset) : nil)
   }
 }
 

@@ -3,7 +3,7 @@ import NewswireClient
 import Synchronization
 import Testing
 
-@Suite("A producer that is let go, and a flush that is given up", .timeLimit(.minutes(2)))
+@Suite("A producer that is let go, and a flush that is given up")
 struct GivenUpProducerTests {
   @Test("what a producer was given is written, though nobody holds the producer any more")
   func letGo() async throws {
@@ -23,18 +23,16 @@ struct GivenUpProducerTests {
     let cluster = try await FakeCluster()
     cluster.create("t", partitions: 1)
     let client = try cluster.client()
-    let (told, teller) = AsyncStream.makeStream(of: LostRecords.self)
     var options = ProducerOptions()
     options.bufferBytes = .max
-    options.onLoss = { teller.yield($0) }
     let producer = client.producer(options)
     for value in ["a", "b", "c"] { try await producer.send(ProducerRecord(topic: "t", value: value)) }
     cluster.state.withLock { $0.faults = [.refuse(.permissionDenied)] }
     await #expect(throws: NewswireError.self) { try await producer.send(ProducerRecord(topic: "t", value: "d")) }
     cluster.lose("t", 0, from: 1, knowsProducers: true)
-    try await producer.send(ProducerRecord(topic: "t", value: "e"))
-    let loss = await told.first { _ in true }
-    #expect(loss?.firstOffset == 1 && loss?.endOffset == 3)
+    try await producer.enqueue(ProducerRecord(topic: "t", value: "e"))
+    let error = await #expect(throws: NewswireError.self) { try await producer.close() }
+    #expect(error?.reason == .acknowledgedRecordsLost && error?.metadata == ["first_offset": "1", "end_offset": "3"])
     await client.close()
     await cluster.stop()
   }

@@ -62,15 +62,15 @@ struct MetadataCacheTests {
     #expect(cache.topics.isEmpty)
   }
 
-  @Test("a node that is behind does not replace a topic, and one that is not puts right what another has")
+  @Test("a node that is behind does not replace a topic, and a backup can bring one back")
   func staleReplacement() {
     var cache = MetadataCache()
-    let current = MetadataCache.Update(topics: [topic(two, (2, 0))], progress: .init(offset: 9))
-    _ = cache.apply(current)
+    _ = cache.apply(.init(topics: [topic(two, (2, 0))], progress: .init(offset: 9)))
     #expect(cache.apply(.init(topics: [topic(one, (1, 9))], progress: .init(offset: 5))) == [])
-    #expect(cache.apply(.init(topics: [topic(one, (1, 9))])) == [.topic("t")])
-    #expect(cache.apply(current) == [.topic("t")])
-    #expect(leaders(cache) == [2])
+    _ = cache.apply(.init(deleted: [two], progress: .init(offset: 10)))
+    #expect(cache.apply(.init(topics: [topic(two, (2, 0))], progress: .init(offset: 9))) == [])
+    #expect(
+      cache.apply(.init(topics: [topic(two, (2, 0))], progress: .init(recoveryEpoch: 1, offset: 9))) == [.topic("t")])
   }
 
   @Test("a topic that one node did not know can return, and what replaces it stays")

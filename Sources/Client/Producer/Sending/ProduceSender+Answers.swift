@@ -17,6 +17,9 @@ extension ProduceSender {
     case .success(let response):
       if let detail = response.partitions.first?.error ?? response.error {
         failed(turn, NewswireError(detail))
+      } else if let end = takeUnconfirmed(of: turn.slot, before: response) {
+        // A flush must not end before a loss is known.
+        return confirm(end, of: turn.slot) { $0.answered(turn, attempt, result) }
       } else {
         scheduler.settled(turn.slot, turn.number)
         written(turn, response.partitions.first, topicID: response.topicID)

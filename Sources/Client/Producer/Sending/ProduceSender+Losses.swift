@@ -48,15 +48,18 @@ extension ProduceSender {
     guard let offset, let answer else { return }
     let end = AcknowledgedEnd(
       topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
-    if let known = acknowledged[run.slot], known.topicID == topicID {
-      guard known.isUnchained || known.offset < end.offset else { return }
-      if known.isUnchained, known.leaderEpoch != end.leaderEpoch { confirm(known, of: run.slot) }
-    }
+    if let known = acknowledged[run.slot], known.topicID == topicID, known.offset >= end.offset { return }
     acknowledged[run.slot] = end
   }
 
-  /// Checks that a new leader has the records up to `end`, while the partition goes on.
-  private func confirm(_ end: AcknowledgedEnd, of slot: Slot) {
+  /// Forgets the end of the records under earlier numbers. Returns it if `response` is from another leader, which may lack them.
+  func takeUnconfirmed(of slot: Slot, before response: NewswireV1.ProduceResponse) -> AcknowledgedEnd? {
+    guard acknowledged[slot]?.isUnchained == true, let end = acknowledged[slot].take() else { return nil }
+    return end.topicID == response.topicID && end.leaderEpoch != response.partitions.first?.leaderEpoch ? end : nil
+  }
+
+  /// Checks that the leader has the records up to `end`. Calls `then` after the first attempt.
+  func confirm(_ end: AcknowledgedEnd, of slot: Slot, then: (@Sendable (ProduceSender) -> Void)? = nil) {
     ask(slot, end) { sender, finding in
       let partition = sender.partition(of: slot)
       switch finding {
@@ -67,6 +70,7 @@ extension ProduceSender {
         )
       case .unknown: sender.loop.schedule(after: Self.pause) { [weak sender] in sender?.confirm(end, of: slot) }
       }
+      then?(sender)
     }
   }
 

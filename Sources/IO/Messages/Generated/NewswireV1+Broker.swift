@@ -244,7 +244,7 @@ extension NewswireV1 {
     public var partitions: [NewswireV1.ConsumePartition] = []
     /// The form of the records. Default: structured.
     public var form: NewswireV1.RecordsForm = .init(rawValue: 0)
-    /// End the call after sending everything that was readable when it began. Default: no, wait for more.
+    /// End the call after sending at least everything that was readable when it began. Default: no, wait for more.
     public var untilEnd: Bool = false
     /// The maximum size of the records in one response, in bytes. A single batch or record that is larger is sent alone.
     /// Default 1 MiB, at most 3.5 MiB.
@@ -357,7 +357,7 @@ extension NewswireV1 {
     public var error: NewswireV1.ErrorDetail? = nil
     /// The records, in structured form.
     public var records: [NewswireV1.Record] = []
-    /// The batches, in batch form. Skip the first one's records before `log_start_offset` or the requested offset or time.
+    /// The batches, in batch form. The first may begin before `log_start_offset`, or the record that the start has found.
     public var batches: Bytes.Payload = .none
 
     /// The message with every field at its default.
@@ -1079,7 +1079,7 @@ extension NewswireV1 {
 
   /// Writes and reads records. Any broker forwards any call to the partition's leader; the trailing metadata
   /// `newswire-node` names the node that answered (except in ProduceStream and DescribeLogs). A client that sends
-  /// `newswire-forward: never` gets NOT_LEADER instead, with the leader's `leader_address` in the error's metadata.
+  /// `newswire-forward: never` gets NOT_LEADER instead, whose metadata has `leader_address` (`replica_address` for a rack).
   ///
   /// While a partition has no leader, calls for it are held until their deadline, but at most 30 s, and then fail with
   /// LEADER_NOT_AVAILABLE. A Fetch of several partitions returns those that have a leader at most two seconds after its

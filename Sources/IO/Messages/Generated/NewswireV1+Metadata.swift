@@ -160,6 +160,10 @@ extension NewswireV1 {
     public var topics: [NewswireV1.TopicDescription] = []
     /// The `page_token` for the next page; empty if this is the last.
     public var nextPageToken: String = ""
+    /// How far this node is, as in `DescribeClusterResponse`.
+    public var metadataOffset: Int64 = 0
+    /// As in `DescribeClusterResponse`.
+    public var recoveryEpoch: Int32 = 0
 
     /// The message with every field at its default.
     public init() {}
@@ -167,10 +171,14 @@ extension NewswireV1 {
     /// The message with these fields; what is left out has its default.
     public init(
       topics: [NewswireV1.TopicDescription] = [],
-      nextPageToken: String = ""
+      nextPageToken: String = "",
+      metadataOffset: Int64 = 0,
+      recoveryEpoch: Int32 = 0
     ) {
       self.topics = topics
       self.nextPageToken = nextPageToken
+      self.metadataOffset = metadataOffset
+      self.recoveryEpoch = recoveryEpoch
     }
   }
 
@@ -503,12 +511,16 @@ extension NewswireV1.DescribeTopicsResponse: WireMessage {
   package mutating func assign(_ wire: UnsafePointer<Newswire__V1__DescribeTopicsResponse>) {
     CValue.assign(&self.topics, wire.pointee.topics, wire.pointee.n_topics)
     CValue.assign(&self.nextPageToken, wire.pointee.next_page_token)
+    self.metadataOffset = wire.pointee.metadata_offset
+    self.recoveryEpoch = wire.pointee.recovery_epoch
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeTopicsResponse>, in arena: Arena) {
     newswire__v1__describe_topics_response__init(wire)
     (wire.pointee.n_topics, wire.pointee.topics) = arena.messages(self.topics)
     wire.pointee.next_page_token = arena.string(self.nextPageToken)
+    wire.pointee.metadata_offset = self.metadataOffset
+    wire.pointee.recovery_epoch = self.recoveryEpoch
   }
 }
 

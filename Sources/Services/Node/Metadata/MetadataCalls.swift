@@ -44,7 +44,7 @@ public struct MetadataCalls: Sendable {
       guard partitionCount <= max(image.partitionCount, Self.partitionsPerPageMax) else {
         throw Refusal(.invalidRequest, "large topics are named more than once", field: "topics")
       }
-      return API.DescribeTopicsResponse(topics: request.topics.map { image.topicDescription($0) })
+      return image.answer(describing: request.topics.map { image.topicDescription($0) })
     }
     let after = try request.pageToken.isEmpty ? nil : pageStart(request.pageToken)
     var page: [Topic] = []
@@ -56,8 +56,8 @@ public struct MetadataCalls: Sendable {
       last = chunk.last?.name
     }
     let shown = page.prefix(min(limit, Self.fitting(page)))
-    return API.DescribeTopicsResponse(
-      topics: shown.map { image.description(of: $0) },
+    return image.answer(
+      describing: shown.map { image.description(of: $0) },
       nextPageToken: page.count > shown.count ? shown.last?.name.description ?? "" : "")
   }
 
@@ -110,5 +110,15 @@ extension MetadataImage {
       throw Refusal(.coordinatorNotAvailable, "this node has not heard from a coordinator yet")
     }
     return self
+  }
+}
+
+extension MetadataImage {
+  fileprivate func answer(
+    describing topics: [NewswireV1.TopicDescription], nextPageToken: String = ""
+  ) -> NewswireV1.DescribeTopicsResponse {
+    .init(
+      topics: topics, nextPageToken: nextPageToken, metadataOffset: endOffset.rawValue,
+      recoveryEpoch: recoveryEpoch.rawValue)
   }
 }

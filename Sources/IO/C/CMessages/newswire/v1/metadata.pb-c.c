@@ -732,7 +732,7 @@ const ProtobufCMessageDescriptor newswire__v1__describe_topics_request__descript
   (ProtobufCMessageInit) newswire__v1__describe_topics_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__describe_topics_response__field_descriptors[2] =
+static const ProtobufCFieldDescriptor newswire__v1__describe_topics_response__field_descriptors[4] =
 {
   {
     "topics",
@@ -758,15 +758,41 @@ static const ProtobufCFieldDescriptor newswire__v1__describe_topics_response__fi
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "metadata_offset",
+    3,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__DescribeTopicsResponse, metadata_offset),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "recovery_epoch",
+    4,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__DescribeTopicsResponse, recovery_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__describe_topics_response__field_indices_by_name[] = {
+  2,   /* field[2] = metadata_offset */
   1,   /* field[1] = next_page_token */
+  3,   /* field[3] = recovery_epoch */
   0,   /* field[0] = topics */
 };
 static const ProtobufCIntRange newswire__v1__describe_topics_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor newswire__v1__describe_topics_response__descriptor =
 {
@@ -776,7 +802,7 @@ const ProtobufCMessageDescriptor newswire__v1__describe_topics_response__descrip
   "Newswire__V1__DescribeTopicsResponse",
   "newswire.v1",
   sizeof(Newswire__V1__DescribeTopicsResponse),
-  2,
+  4,
   newswire__v1__describe_topics_response__field_descriptors,
   newswire__v1__describe_topics_response__field_indices_by_name,
   1,  newswire__v1__describe_topics_response__number_ranges,

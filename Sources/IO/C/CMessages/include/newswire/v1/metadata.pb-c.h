@@ -118,10 +118,12 @@ struct  Newswire__V1__DescribeTopicsResponse
   size_t n_topics;
   Newswire__V1__TopicDescription **topics;
   char *next_page_token;
+  int64_t metadata_offset;
+  int32_t recovery_epoch;
 };
 #define NEWSWIRE__V1__DESCRIBE_TOPICS_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__describe_topics_response__descriptor) \
-    , 0,NULL, (char *)protobuf_c_empty_string }
+    , 0,NULL, (char *)protobuf_c_empty_string, 0, 0 }
 
 
 struct  Newswire__V1__TopicDescription__ConfigsEntry
