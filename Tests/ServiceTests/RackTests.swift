@@ -85,6 +85,32 @@ struct RackTests {
     }
   }
 
+  @Test("a reader stays with the follower in its rack while the leadership moves between the others")
+  func leaderMoves() async throws {
+    try await LocalCluster.with(.init(brokers: 3, hasRacks: true)) { cluster in
+      try await cluster.createTopic("t", partitions: 1)
+      let (coordinator, name) = (try await cluster.channel(.coordinator(1)), try TopicName("t"))
+      func lead(by leader: Int32) async throws {
+        let order = API.ReassignPartitionsRequest(partitions: [
+          .init(topic: "t", partition: 0, replicas: [leader, 3 - leader, 3])
+        ])
+        _ = try await coordinator.unary(API.Coordinator.reassignPartitions, order, options: options())
+        try await until("broker \(leader) leads, and all are in sync") {
+          _ = try await coordinator.unary(API.Coordinator.electLeaders, .init(kind: .preferred), options: options())
+          let state = try await cluster.view(.broker(3)).image.topic(named: name)?.partitions[0]
+          return state?.leader?.rawValue == leader && state?.isr.count == 3
+        }
+      }
+      try await lead(by: 1)
+      async let values = read(cluster, through: 3, rack: "r3", count: 120, forward: false)
+      for round: UInt8 in 0..<4 {
+        try await produce(cluster, round * 30..<round * 30 + 30, through: 1 + Int32(round) % 2)
+        try await lead(by: 2 - Int32(round) % 2)
+      }
+      #expect(try await values == Array(0..<120))
+    }
+  }
+
   @Test("the library reads from the leader while the replica in its rack fails, but counts as in sync")
   func failingReplica() async throws {
     try await LocalCluster.with(.init(brokers: 3, hasRacks: true)) { cluster in

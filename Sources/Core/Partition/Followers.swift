@@ -78,7 +78,7 @@ extension Partition {
 
   /// Tells a follower to start over at this log's start, with the producers that its records will not reveal.
   private func beginAnew(_ history: LogHistory) -> FollowerAnswer {
-    .beginAt(log.keptStartOffset, producers: history.producers.before(log.keptStartOffset))
+    .beginAt(log.keptStartOffset, producers: history.producers.atStart(log.keptStartOffset))
   }
 
   mutating func followerHolds(

@@ -225,7 +225,7 @@ public struct Partition: Sendable {
   }
 
   /// The refusal for requests that need the leader; nil if this replica leads.
-  public func notLeader() -> Refusal? {
+  func notLeader() -> Refusal? {
     switch role {
     case .leader: return nil
     case .failed(let refusal): return refusal

@@ -76,6 +76,11 @@ extension Partition {
       leaderEpoch: leadership.epoch)
   }
 
+  /// True for a follower that does not know yet whether its log agrees with its leader's.
+  public var mayHaveDiverged: Bool {
+    if case .follower(let following) = role { following.stage != .copying } else { false }
+  }
+
   /// False for a new leader that does not yet know how much was acknowledged before its leadership.
   public var knowsEnd: Bool {
     if case .leader(let leadership) = role { leadership.highWatermark >= leadership.startOffset } else { true }

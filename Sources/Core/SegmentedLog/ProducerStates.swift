@@ -219,6 +219,18 @@ public struct ProducerStates: Hashable, Sendable {
     return earlier
   }
 
+  /// The state for a log that starts at `offset`. Nothing before that will be truncated, so no more than the latest batches
+  /// are needed: all of them could be too many for a message.
+  public func atStart(_ offset: Offset) -> ProducerStates {
+    var earlier = before(offset)
+    earlier.producers = earlier.producers.mapValues { producer in
+      var producer = producer
+      producer.trim(acknowledgedEnd: offset)
+      return producer
+    }
+    return earlier
+  }
+
   /// Resets the state for a restarted log; `earlier` describes the producers that wrote before its start.
   mutating func beginAnew(knowing earlier: ProducerStates) {
     producers = earlier.producers

@@ -131,6 +131,14 @@ extension BrokerCalls {
     return .elsewhere(node: "broker/\(leader)", address: own, refusal: refusal)
   }
 
+  /// Completes a replica's NOT_LEADER: it does not know its leader's address.
+  func withLeaderAddress(_ refusal: Refusal, of place: TopicPartition) -> Refusal {
+    guard refusal.reason == .notLeader, refusal.metadata["replica_id"] == nil,
+      case .elsewhere(_, _, let fuller)? = try? responsible(for: place)
+    else { return refusal }
+    return fuller
+  }
+
   /// The broker that leads the partition now or, for readers in a rack, an in-sync follower there.
   func responsible(for place: TopicPartition, rack: String = "") throws(Refusal) -> Responsible {
     let image = view.image

@@ -237,6 +237,7 @@ final class ConsumeCursor {
       || isBeginningGone(refusal) || lacksMemory
     let patience = refusal.reason == .unknownLeaderEpoch && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
     guard canPass, context.loop.now - since < patience else {
+      let refusal = calls.withLeaderAddress(refusal, of: place)
       if isReading { owner?.took(.failed(refusal), self) } else { owner?.fail(self, refusal) }
       return
     }

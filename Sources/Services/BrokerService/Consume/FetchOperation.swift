@@ -19,6 +19,8 @@ final class FetchOperation: CursorOwner {
   private static let silenceMax = Duration.seconds(2)
   /// How long partitions wait for those before them to read first.
   private static let turnsPatience = Duration.milliseconds(200)
+  /// The size of a partition's numbers in the answer.
+  private static let partitionBytesMax = 90
 
   private let call: UnaryCall<NewswireV1.FetchResponse>
   private let calls: BrokerCalls
@@ -77,6 +79,12 @@ final class FetchOperation: CursorOwner {
     }
     isStructured = try ConsumePlan.isStructured(request.form)
     bytesMax = try ConsumePlan.bytesMax(request.maxBytes)
+    // What is said about thousands of partitions has to fit into the message too.
+    let namesBytes = request.partitions.reduce(0) {
+      $0 + ($1.topic.isEmpty ? TopicName.lengthMax : $1.topic.utf8.count)
+    }
+    let room = TopicConfiguration.messageBytesLimit - namesBytes - request.partitions.count * Self.partitionBytesMax
+    bytesMax = max(1, min(bytesMax, room))
     wantedBytes = min(max(1, Int(request.minBytes)), bytesMax)...bytesMax
     let wait = min(request.maxWait?.duration ?? .zero, Self.waitMax)
     guard wait >= .zero else { throw Refusal(.invalidRequest, "max_wait is negative", field: "max_wait") }
@@ -257,11 +265,9 @@ final class FetchOperation: CursorOwner {
     guard sizes[index] == 0 else { return }
     answers[index].error = API.ErrorDetail(refusal)
     answers[index].nextOffset = offsets[index]
-    if let start = refusal.metadata["log_start_offset"].flatMap(Int64.init) { answers[index].logStartOffset = start }
-    if let end = refusal.metadata["log_end_offset"].flatMap(Int64.init) {
-      answers[index].highWatermark = end
-      answers[index].lastStableOffset = end
-    }
+    let end = refusal.metadata["log_end_offset"].flatMap(Int64.init) ?? -1
+    answers[index].logStartOffset = refusal.metadata["log_start_offset"].flatMap(Int64.init) ?? -1
+    (answers[index].highWatermark, answers[index].lastStableOffset) = (end, end)
   }
 
   // MARK: The answer

@@ -58,6 +58,8 @@ final class PartitionReader {
   private static let quickBytesMax = 64 << 10
   /// Shorter rests are skipped and added to a later one.
   private static let restMin = Duration.milliseconds(1)
+  /// How long to wait for a follower to compare its log with that of a new leader.
+  private static let comparisonPause = Duration.milliseconds(20)
 
   private let partition: LocalPartition
   private let wishes: ReadWishes
@@ -143,8 +145,11 @@ final class PartitionReader {
     guard !isCancelled else { return }
     if isReadOutdated {
       dropPrepared()
-      // A follower may have yet to truncate its log for its new leader.
-      if let refusal = partition.state.notLeader() { return completion(.failed(refusal)) }
+      // Records that it is about to truncate must not be passed off as those of the new epoch.
+      guard !partition.state.mayHaveDiverged else {
+        _ = partition.loop.schedule(after: Self.comparisonPause, waking)
+        return completion(.waiting)
+      }
       // While the caller has paused, an unclean election may have replaced what it had read.
       if let refusal = partition.state.divergence(of: readIn, before: position, in: partition.log.epochs) {
         return completion(.failed(refusal))

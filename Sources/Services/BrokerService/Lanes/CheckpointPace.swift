@@ -60,6 +60,6 @@ struct CheckpointPace {
   static func groups(of logs: [TopicPartition], countMax: Int) -> [ArraySlice<TopicPartition>] {
     let even = max(1, (logs.count + countMax - 1) / countMax)
     let size = even <= smallGroupMax ? even : max(even, largeGroupMin)
-    return stride(from: 0, to: logs.count, by: size).map { logs[$0...].prefix(size) }
+    return logs.chunks(ofCount: size)
   }
 }

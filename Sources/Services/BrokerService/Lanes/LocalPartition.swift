@@ -500,6 +500,8 @@ final class LocalPartition {
   func refusal(_ failure: LogFailure) -> Refusal {
     if case .deleted(let offset) = failure { return outOfRange(offset) }
     if case .closed = failure { return failure.refusal(state.name) }
+    // That is back-pressure, and no error of the log.
+    if case .overloaded = failure { return failure.refusal(state.name) }
     lane.metrics.logErrors.add()
     // One error of a disk fails all its logs.
     let key = failure.reason == .diskFailed ? "log \(failure)" : "log \(place) \(failure)"

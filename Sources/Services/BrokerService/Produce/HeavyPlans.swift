@@ -1,4 +1,5 @@
 internal import Model
+internal import RecordBatch
 internal import Runtime
 
 /// Plans a lane's costly produce requests beside its loop, a few at a time. Belongs to the loop.
@@ -12,27 +13,27 @@ final class HeavyPlans {
 
   private let loop: EventLoop
   private let turns = Turns(atOnce: 4)
-  /// Compressing all that again can take seconds, so it must leave threads for other work.
-  private let repackings = Turns(atOnce: 1)
+  /// Compressing all that again with gzip can take seconds, so it must leave threads for other work.
+  private let slowTurns = Turns(atOnce: 1)
   /// By how much unanswered requests are larger than they were when they were received.
   var grownBytes = 0
 
   init(on loop: EventLoop) { self.loop = loop }
 
-  /// Runs `work` in its turn. `completion` gets a refusal instead if it is no longer wanted, or if it `isRepacking`, and
-  /// so may grow, and there is no room.
+  /// Runs `work` in its turn. `completion` gets a refusal instead if it is no longer wanted, or if it `repacksTo` a
+  /// codec, and so may grow, and there is no room.
   func add(
-    isRepacking: Bool, isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Plan,
+    repacksTo codec: CompressionCodec?, isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Plan,
     completion: @escaping (Plan) -> Void
   ) {
-    (isRepacking ? repackings : turns).add { [self] done in
+    (codec == .gzip ? slowTurns : turns).add { [self] done in
       func finish(_ plan: Plan) {
         completion(plan)
         done()
       }
       if !isWanted() {
         finish(.failure(Refusal(.deadlineExceeded, "the request was given up before it was checked")))
-      } else if isRepacking, grownBytes > Self.grownBytesMax {
+      } else if codec != nil, grownBytes > Self.grownBytesMax {
         let reason = "\(grownBytes) bytes of decompressed records are waiting to be written"
         finish(.failure(Refusal(.resourceExhausted, reason)))
       } else {

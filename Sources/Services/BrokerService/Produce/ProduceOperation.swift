@@ -146,11 +146,11 @@ final class ProduceOperation {
     )
     if effort == .little, !mayCompress || allowance.hasTime {
       do throws(Refusal) {
-        let began = mayCompress ? monotonicNow() : nil
-        try ProducePlan.add(
-          request, to: &writes, topic: topic, now: now, keyless: keyless, allowance: allowance,
-          memory: lane.produceSpares.batchMemory)
-        if let began { allowance.count(timeSince: began) }
+        try allowance.timed(if: mayCompress) { () throws(Refusal) in
+          try ProducePlan.add(
+            request, to: &writes, topic: topic, now: now, keyless: keyless, allowance: allowance,
+            memory: lane.produceSpares.batchMemory)
+        }
         return beginWrites(topic)
       } catch {
         writes = []
@@ -166,7 +166,7 @@ final class ProduceOperation {
     isRepacking: Bool
   ) {
     let receivedBytes = request.batches.count
-    lane.heavyPlans.add(isRepacking: isRepacking, isWanted: { self.isAwaited }) {
+    lane.heavyPlans.add(repacksTo: isRepacking ? topic.configuration.codec : nil, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
         try ProducePlan.add(request, to: &writes, topic: topic, now: now, keyless: keyless, memory: ByteCutter())
@@ -342,11 +342,8 @@ final class ProduceOperation {
       answered(index)
     case .failure(let refusal) where mayTryElsewhere(index, refusal):
       tryElsewhere(index, topic, after: refusal)
-    case .failure(let refusal) where refusal.reason == .notLeader:
-      // A replica does not know its leader's address.
-      let leader = try? calls.responsible(for: topic.place(writes[index].partition))
-      if case .elsewhere(_, _, let fuller) = leader { refused(index, fuller) } else { refused(index, refusal) }
-    case .failure(let refusal): refused(index, refusal)
+    case .failure(let refusal):
+      refused(index, calls.withLeaderAddress(refusal, of: topic.place(writes[index].partition)))
     }
   }
 

@@ -44,8 +44,15 @@ final class UnpackAllowance {
   /// False once codecs have had their share of the time.
   var hasTime: Bool { timeMax.map { time < $0 } ?? true }
 
-  /// Counts the time that a codec has taken.
-  func count(timeSince began: Instant) { time += monotonicNow() - began }
+  /// Runs `work` and counts its time, `if` it uses a codec. Calls may be nested.
+  @inline(__always)
+  func timed<Outcome, Failure>(if usesCodec: Bool = true, _ work: () throws(Failure) -> Outcome) throws(Failure)
+    -> Outcome
+  {
+    let (before, began) = (time, usesCodec ? monotonicNow() : nil)
+    defer { if let began { time = before + (monotonicNow() - began) } }
+    return try work()
+  }
 
   /// Prepares for another request. Those within 10 ms share the limit, or a series of them could keep a loop busy.
   func renewed(at now: Instant) -> UnpackAllowance {
@@ -65,10 +72,8 @@ final class UnpackAllowance {
       isUsedUp = true
       throw .decompressionFailed("the batches before it have given \(bytes) bytes")
     }
-    let began = monotonicNow()
-    defer { count(timeSince: began) }
     do throws(CompressionError) {
-      let opened = try codec.decompress(packed, limit: allowed)
+      let opened = try timed { () throws(CompressionError) in try codec.decompress(packed, limit: allowed) }
       bytes += opened.count
       return opened
     } catch {

@@ -8,6 +8,8 @@ internal import Transport
 /// Asks partition leaders for start and end offsets, and for the timestamps of records.
 struct PartitionEnds: Sendable {
   private typealias API = NewswireV1
+  /// As many as `ListOffsets` takes.
+  private static let partitionsPerCallMax = 10_000
   private static let timeout = Duration.seconds(5)
   let view: MetadataView
   let channels: NodeChannels
@@ -25,7 +27,9 @@ struct PartitionEnds: Sendable {
   ) async -> [TopicPartition: Result<Offset?, Refusal>] {
     await withTaskGroup(of: [(TopicPartition, Result<Offset?, Refusal>)].self) { group in
       for (broker, places) in byLeader(places) {
-        group.addTask { await self.ask(broker, places, question, loop) }
+        for part in places.chunks(ofCount: Self.partitionsPerCallMax) {
+          group.addTask { await self.ask(broker, Array(part), question, loop) }
+        }
       }
       var answers: [TopicPartition: Result<Offset?, Refusal>] = [:]
       for await part in group { answers.merge(part) { $1 } }

@@ -78,7 +78,7 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   /// Cancels the call, unless a partition could not go on where it is: its end will be elsewhere by then.
   @discardableResult
   private func giveUp(_ failure: Refusal? = nil) -> Bool {
-    guard !sources.values.contains(where: \.position.isEnd) else { return false }
+    guard !sources.values.contains(where: \.position.needsEnd) else { return false }
     for source in Array(sources.values) { source.close(failure) }
     return true
   }
