@@ -23,6 +23,16 @@ struct LeaderTests {
     #expect(bench.asks(2, end: 10, lastEpoch: 5).followerAnswers == [agreed])
   }
 
+  @Test("an empty follower that starts behind records of the leader starts over, unless it is in sync")
+  func emptyBehindRecords() throws {
+    var bench = try Bench()
+    _ = bench.handle(.logAdvanced(ends(10, 10, 10)))
+    _ = bench.lead(isr: [1, 2], replicas: 3)
+    #expect(bench.asks(3, end: 6, lastEpoch: nil).followerAnswers == [.beginAt(.zero)])
+    #expect(
+      bench.asks(2, end: 6, lastEpoch: nil).followerAnswers == [.agreed(highWatermark: .zero, logStartOffset: .zero)])
+  }
+
   @Test("a follower that diverges is told the end of the last epoch that both may have")
   func diverged() throws {
     var bench = try Bench()

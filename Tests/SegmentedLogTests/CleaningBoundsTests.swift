@@ -109,6 +109,9 @@ struct CleaningBoundsTests {
     for batch in try host.readBatches() { try copy.append(batch) }
     #expect(copy.log.history.tombstonesRemovedEnd >= Offset(2))
     #expect(copy.log.history.tombstonesRemovedEnd == copy.log.cleaned.comparedEnd)
+    // The records that have replaced the missing ones lie behind the last batch that was changed.
+    copy.ask { log, _ in log.highWatermark = log.logEndOffset }
+    #expect(copy.log.isHollow(cutAt: copy.log.cleaned.comparedEnd) && !copy.log.isHollow(cutAt: copy.log.logEndOffset))
   }
 
   @Test("a segment without a mark that somebody needs since is not put in its place")

@@ -54,11 +54,13 @@ extension Partition {
     }
     let agreed = FollowerAnswer.agreed(
       highWatermark: leadership.highWatermark, logStartOffset: log.logStartOffset)
+    let isInSync = leadership.inSync.committed.contains(position.replica.broker)
     guard let lastEpoch = position.lastEpoch else {
-      // A log without batches cannot diverge, but it must not start beyond the leader's end.
-      return position.logEndOffset <= log.logEndOffset ? agreed : beginAnew(history)
+      // A log without batches cannot diverge. But after an unclean election, it may start behind records that were never deleted.
+      let latestStart = isInSync ? log.logEndOffset : log.keptStartOffset
+      return position.logEndOffset <= latestStart ? agreed : beginAnew(history)
     }
-    let acknowledged = leadership.inSync.committed.contains(position.replica.broker) ? leadership.highWatermark : .zero
+    let acknowledged = isInSync ? leadership.highWatermark : .zero
     guard let own = epochs.end(of: lastEpoch, logEndOffset: log.logEndOffset) else {
       // The epoch is older than this log's history, or newer than its last epoch.
       guard let latest = epochs.latest, lastEpoch > latest else { return beginAnew(history) }

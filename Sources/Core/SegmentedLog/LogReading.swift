@@ -162,7 +162,12 @@ extension SegmentedLog {
 
   /// True if compaction may have removed records before `offset` because of newer ones after it. A log truncated there
   /// would be incomplete, so it must be copied again.
-  public func isHollow(cutAt offset: Offset) -> Bool { offset < cleaned.comparedEnd && offset > logStartOffset }
+  ///
+  /// A copy of a compacted log does not know how far the newer ones reach, only that they were acknowledged.
+  public func isHollow(cutAt offset: Offset) -> Bool {
+    let mayBeCopy = cleaned.tombstonesRemovedEnd > logStartOffset
+    return offset > logStartOffset && offset < max(cleaned.comparedEnd, mayBeCopy ? highWatermark : .zero)
+  }
 
   /// A search for the batch boundary at which to truncate the log so that it ends at or before `offset`.
   public func cutLookUp(to offset: Offset) -> CutLookUp {

@@ -37,6 +37,23 @@ struct GivenUpProducerTests {
     await cluster.stop()
   }
 
+  @Test("no loss is told if the leader has all records, but remembers an earlier number")
+  func earlierNumber() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    let producer = client.producer()
+    for value in ["a", "b"] { try await producer.send(ProducerRecord(topic: "t", value: value)) }
+    cluster.state.withLock { state in
+      state.topics["t"]!.logs[0].producers = state.topics["t"]!.logs[0].producers.mapValues { $0.dropLast() }
+    }
+    try await producer.send(ProducerRecord(topic: "t", value: "c"))
+    try await producer.close()
+    #expect(try cluster.values("t", 0) == ["a", "b", "c"])
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("a failure that a cancelled flush would have told is told by the next")
   func cancelledFlush() async throws {
     let cluster = try await FakeCluster()

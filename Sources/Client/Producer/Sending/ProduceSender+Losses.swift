@@ -11,6 +11,8 @@ struct AcknowledgedEnd: Hashable {
   var leaderEpoch: Int32
   /// True once the sequence numbers have begun anew. A leader then takes the next records whether it has these or not.
   var isUnchained = false
+  /// False if later records were acknowledged without an offset.
+  var isLast = true
 }
 
 /// A suspicion that acknowledged records were lost, which is checked before the partition is renumbered.
@@ -22,7 +24,8 @@ struct LossDoubt {
 
 /// Finds out whether a leader that does not know a producer's last sequence number has lost acknowledged records.
 ///
-/// - `OUT_OF_ORDER_SEQUENCE` for a request with no earlier one in flight: acknowledged records are missing.
+/// - `OUT_OF_ORDER_SEQUENCE` for a request with no earlier one in flight: acknowledged records are missing, or the
+///   leader has copied a log from which compaction had removed the last ones of a forgotten producer.
 /// - `UNKNOWN_PRODUCER_ID`: the leader has forgotten the producer because it was silent for long, which is harmless, or
 ///   it never had any of its records, which means that some are lost.
 ///
@@ -45,7 +48,10 @@ extension ProduceSender {
   func noteAcknowledged(
     _ run: ProduceRun, _ topicID: [UInt8], _ offset: Int64?, _ answer: NewswireV1.ProducedPartition?
   ) {
-    guard let offset, let answer else { return }
+    guard let offset, let answer else {
+      acknowledged[run.slot]?.isLast = false
+      return
+    }
     let end = AcknowledgedEnd(
       topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
     if let known = acknowledged[run.slot], known.topicID == topicID, known.offset >= end.offset { return }
@@ -151,7 +157,7 @@ extension ProduceSender {
       doubts[slot] = nil
       acknowledged[slot] = nil
       lost(LostRecords(topic: topic, partition: partition, firstOffset: first, endOffset: end?.offset))
-    case .kept where doubt.error.reason == .outOfOrderSequence:
+    case .kept where doubt.error.reason == .outOfOrderSequence && end?.isLast != true:
       // The missing records were acknowledged without an offset, after the last known one.
       doubts[slot] = nil
       lost(LostRecords(topic: topic, partition: partition, firstOffset: nil, endOffset: end?.offset))
