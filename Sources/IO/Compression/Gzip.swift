@@ -19,10 +19,7 @@ final class Deflater: @unchecked Sendable {
     self.level = level
     let size = Int32(MemoryLayout<z_stream>.size)
     guard deflateInit2_(stream, level, Z_DEFLATED, gzipWindowBits, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, size) == Z_OK
-    else {
-      stream.deallocate()
-      return nil
-    }
+    else { return nil }
   }
 
   deinit {
@@ -74,7 +71,6 @@ final class Inflater: @unchecked Sendable {
     stream = .allocate(capacity: 1)
     stream.initialize(to: z_stream())
     guard inflateInit2_(stream, gzipWindowBits, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
-      stream.deallocate()
       return nil
     }
   }

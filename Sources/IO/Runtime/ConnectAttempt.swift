@@ -80,6 +80,10 @@ public final class ConnectAttempt {
 
   private func tryNext() {
     guard completion != nil else { return }
+    // Nothing would close a new socket.
+    if loop.isEnding {
+      return end(.failure(RuntimeError(code: UV_ECANCELED.rawValue, operation: "connect to \(target)")))
+    }
     guard !candidates.isEmpty else {
       let fallback = RuntimeError(
         code: UV_EAI_NONAME.rawValue, operation: "connect to \(target)", message: "the name has no address")

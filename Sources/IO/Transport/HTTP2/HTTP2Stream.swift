@@ -12,6 +12,7 @@ final class HTTP2Stream {
     case plain
     case trailers(HeaderBlock)
     case okTrailers
+    case reset
   }
 
   /// How many bytes a peer may send after the response before it is told to stop.
@@ -133,6 +134,8 @@ final class HTTP2Stream {
   func reset(_ code: HTTP2ErrorCode) {
     guard isOpen, let session else { return }
     outbound.removeAll()
+    // A frame that has been announced goes before the reset, and must not be filled with another message.
+    if case .open = ending { ending = .reset }
     isDiscarding = true
     session.submitReset(id, code)
   }
@@ -179,7 +182,7 @@ final class HTTP2Stream {
     flags.pointee = UInt32(NGHTTP2_DATA_FLAG_NO_COPY.rawValue)
     guard count == outbound.count else { return count }
     switch ending {
-    case .open:
+    case .open, .reset:
       guard count == 0 else { return count }
       isDeferred = true
       return Int(NGHTTP2_ERR_DEFERRED.rawValue)
