@@ -288,3 +288,14 @@ def test_a_storm_of_connections_is_taken_a_few_at_a_time(cluster):
             answers += 1
     # With 64 connections at a time, there were 7 at most.
     assert answers > 12
+
+
+def test_a_fetch_of_thousands_of_long_names_fits_into_a_message(cluster, name):
+    topic = name.ljust(249, "x")
+    cluster.create_topic(topic)
+    for _ in range(40):
+        cluster.broker().Produce(broker.ProduceRequest(topic=topic, records=[types.Record(value=bytes(100_000))]), timeout=30)
+    request = broker.FetchRequest(
+        partitions=[broker.FetchPartition(topic=topic)] * 3000, form=types.RECORDS_FORM_BATCHES, max_bytes=7 << 19
+    )
+    assert len(cluster.broker().Fetch(request, timeout=30).batches) > 2 << 20

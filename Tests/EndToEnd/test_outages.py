@@ -91,7 +91,13 @@ def test_brokers_serve_on_while_the_coordinator_runs_without_its_disk(tmp_path):
         until("the broker's complaint", lambda: "disk belongs to cluster" in (cluster.data / "run/broker-1.log").read_text())
         assert (cluster.data / "run/coordinator-1.log").read_text().count("new cluster created") == 2
         write("t")
+        until("a healthy broker", lambda: cluster.metric("newswire_ready") == 1)
+        # This one joins the new cluster, and has to leave it again.
+        cluster.restart("group-coordinator-1")
+        until("its registration", lambda: (cluster.data / "run/group-coordinator-1.log").read_text().count('"registered"') == 2)
+        stray = cluster.pid("group-coordinator-1")
         restart_coordinator(lambda: (shutil.rmtree(folder), aside.rename(folder)))
+        until("another group coordinator", lambda: cluster.pid("group-coordinator-1") not in (None, stray))
         until("the coordinator", cluster.is_serving)
         cluster.create_topic("later")
         write("later")

@@ -79,13 +79,6 @@ final class FetchOperation: CursorOwner {
     }
     isStructured = try ConsumePlan.isStructured(request.form)
     bytesMax = try ConsumePlan.bytesMax(request.maxBytes)
-    // What is said about thousands of partitions has to fit into the message too.
-    let namesBytes = request.partitions.reduce(0) {
-      $0 + ($1.topic.isEmpty ? TopicName.lengthMax : $1.topic.utf8.count)
-    }
-    let room = TopicConfiguration.messageBytesLimit - namesBytes - request.partitions.count * Self.partitionBytesMax
-    bytesMax = max(1, min(bytesMax, room))
-    wantedBytes = min(max(1, Int(request.minBytes)), bytesMax)...bytesMax
     let wait = min(request.maxWait?.duration ?? .zero, Self.waitMax)
     guard wait >= .zero else { throw Refusal(.invalidRequest, "max_wait is negative", field: "max_wait") }
     share = try calls.budget.admit(request.partitions.count, .reader, of: call.context)
@@ -101,6 +94,10 @@ final class FetchOperation: CursorOwner {
         lastStableOffset: -1, nextOffset: $0.offset)
     }
     cursors = request.partitions.indices.map { cursor(at: $0, of: request) }
+    // What is said about thousands of partitions has to fit into the message too.
+    let entriesBytes = answers.reduce(0) { $0 + $1.topic.utf8.count + Self.partitionBytesMax }
+    bytesMax = max(1, min(bytesMax, TopicConfiguration.messageBytesLimit - entriesBytes))
+    wantedBytes = min(max(1, Int(request.minBytes)), bytesMax)...bytesMax
     isWaitOver = wait == .zero
     if !isWaitOver { after(wait) { $0.endWait() } }
     ending = lane.whenStopping { [weak self] in

@@ -146,7 +146,7 @@ final class PartitionReader {
     if isReadOutdated {
       dropPrepared()
       // Records that it is about to truncate must not be passed off as those of the new epoch.
-      guard !partition.state.mayHaveDiverged else {
+      if wishes.mayFollow, partition.state.mayHaveDiverged {
         _ = partition.loop.schedule(after: Self.comparisonPause, waking)
         return completion(.waiting)
       }

@@ -23,7 +23,7 @@ public struct MetadataReplica: Sendable {
   }
 
   /// Follows the feed until the task is cancelled. Throws only errors that no retry can fix: a record that this program
-  /// does not understand, or another history of this cluster's metadata.
+  /// does not understand, or other metadata than the node has had.
   public func run() async throws {
     var last = LastRecord()
     while !Task.isCancelled {
@@ -34,7 +34,7 @@ public struct MetadataReplica: Sendable {
       } catch is CancellationError {
         return
       } catch let status as Status where status.refusal?.reason == .clusterMismatch {
-        guard status.refusal?.metadata["cluster_id"] != nil else { throw status }
+        guard status.refusal?.metadata["cluster_id"] != nil, view.image.isInUse else { throw status }
         logger.once(
           key: "another cluster", .error,
           "the coordinator belongs to another cluster: if it has lost its data folder, mount or restore that",
@@ -78,4 +78,9 @@ public struct MetadataReplica: Sendable {
       }
     }
   }
+}
+
+extension MetadataImage {
+  /// False for a cluster without topics of its users, which may have been founded by accident: its nodes must not cling to it.
+  var isInUse: Bool { topics(limit: 2).contains { !$0.name.isInternal } }
 }

@@ -112,7 +112,14 @@ public final class Membership: Sendable {
         state.withLock { $0.grant = grant }
         logger.info("registered", ["epoch": .init(grant.epoch)])
         try await keepAlive(grant)
-      } catch let refusal as Refusal where !mayPass(refusal) {
+      } catch let refusal as Refusal where refusal.reason == .clusterMismatch && grant != nil && view.image.isInUse {
+        // The coordinator has come back with an empty folder, as a new cluster. That is as if it were away.
+        logger.once(key: "membership \(refusal)", .warning, "not registered", ["cause": "\(refusal)"])
+        view.note(isOutOfTouch: true)
+        activityChanged(true)
+        try? await Task.sleep(for: Self.retryAfter)
+        continue
+      } catch let refusal as Refusal where !refusal.reason.canPass {
         throw refusal
       } catch is CancellationError {
         return
@@ -123,11 +130,6 @@ public final class Membership: Sendable {
       activityChanged(false)
       try? await Task.sleep(for: Self.retryAfter)
     }
-  }
-
-  /// A node that has been a member serves on if its coordinator comes back with an empty folder, as a new cluster.
-  private func mayPass(_ refusal: Refusal) -> Bool {
-    refusal.reason.canPass || refusal.reason == .clusterMismatch && grant != nil
   }
 
   /// Sends a heartbeat as soon as possible, for instance because new metadata has been applied.
