@@ -23,14 +23,15 @@ struct LeaderTests {
     #expect(bench.asks(2, end: 10, lastEpoch: 5).followerAnswers == [agreed])
   }
 
-  @Test("an empty follower that starts behind records of the leader starts over, unless it is in sync")
+  @Test("an empty follower that starts behind records of this leadership starts over")
   func emptyBehindRecords() throws {
     var bench = try Bench()
     _ = bench.handle(.logAdvanced(ends(10, 10, 10)))
     _ = bench.lead(isr: [1, 2], replicas: 3)
-    #expect(bench.asks(3, end: 6, lastEpoch: nil).followerAnswers == [.beginAt(.zero)])
+    _ = bench.handle(.logAdvanced(ends(20, 20, 20)))
+    #expect(bench.asks(3, end: 11, lastEpoch: nil).followerAnswers == [.beginAt(.zero)])
     #expect(
-      bench.asks(2, end: 6, lastEpoch: nil).followerAnswers == [.agreed(highWatermark: .zero, logStartOffset: .zero)])
+      bench.asks(3, end: 10, lastEpoch: nil).followerAnswers == [.agreed(highWatermark: .zero, logStartOffset: .zero)])
   }
 
   @Test("a follower that diverges is told the end of the last epoch that both may have")

@@ -54,13 +54,13 @@ extension Partition {
     }
     let agreed = FollowerAnswer.agreed(
       highWatermark: leadership.highWatermark, logStartOffset: log.logStartOffset)
-    let isInSync = leadership.inSync.committed.contains(position.replica.broker)
     guard let lastEpoch = position.lastEpoch else {
-      // A log without batches cannot diverge. But after an unclean election, it may start behind records that were never deleted.
-      let latestStart = isInSync ? log.logEndOffset : log.keptStartOffset
+      // A log without batches cannot diverge. But if an earlier leader has let it start beyond where this one began, that was
+      // an unclean election, and the records in between were never deleted.
+      let latestStart = max(leadership.startOffset, log.keptStartOffset)
       return position.logEndOffset <= latestStart ? agreed : beginAnew(history)
     }
-    let acknowledged = isInSync ? leadership.highWatermark : .zero
+    let acknowledged = leadership.inSync.committed.contains(position.replica.broker) ? leadership.highWatermark : .zero
     guard let own = epochs.end(of: lastEpoch, logEndOffset: log.logEndOffset) else {
       // The epoch is older than this log's history, or newer than its last epoch.
       guard let latest = epochs.latest, lastEpoch > latest else { return beginAnew(history) }

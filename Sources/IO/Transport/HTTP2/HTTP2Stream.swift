@@ -82,6 +82,7 @@ final class HTTP2Stream {
   var isRemoteEnded: Bool { endHasCome }
   /// False while too much is queued. After it has been false, the handler's `writable` is called once that changes.
   var isWritable: Bool {
+    if case .reset = ending { return false }
     let isFull =
       outbound.count >= (session?.limits.writableMarkBytes ?? 0)
       || (outbound.chargedBytes > 0 && session?.role == .server && !MemoryBudget.queued.hasRoom(for: 0))

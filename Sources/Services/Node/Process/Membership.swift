@@ -105,29 +105,27 @@ public final class Membership: Sendable {
   /// Throws errors that no retry can fix, such as a disk that belongs to another cluster.
   public func run() async throws {
     defer { finish() }
+    // True once the coordinator has come back with an empty folder, as a new cluster. That is as if it were away.
+    var isStranded = false
     while !Task.isCancelled, !state.withLock({ $0.isOver }) {
       do {
         let grant = try await calls.register()
+        if exchange(&isStranded, with: false) { activityChanged(false) }
         try await granted(grant)
         state.withLock { $0.grant = grant }
         logger.info("registered", ["epoch": .init(grant.epoch)])
         try await keepAlive(grant)
-      } catch let refusal as Refusal where refusal.reason == .clusterMismatch && grant != nil && view.image.isInUse {
-        // The coordinator has come back with an empty folder, as a new cluster. That is as if it were away.
-        logger.once(key: "membership \(refusal)", .warning, "not registered", ["cause": "\(refusal)"])
-        view.note(isOutOfTouch: true)
-        activityChanged(true)
-        try? await Task.sleep(for: Self.retryAfter)
-        continue
-      } catch let refusal as Refusal where !refusal.reason.canPass {
-        throw refusal
       } catch is CancellationError {
         return
       } catch {
+        if let refusal = error as? Refusal, !refusal.reason.canPass {
+          guard refusal.reason == .clusterMismatch, grant != nil, view.image.isInUse else { throw refusal }
+          isStranded = true
+        }
         logger.once(key: "membership \(error)", .warning, "not registered", ["cause": "\(error)"])
         view.note(isOutOfTouch: true)
       }
-      activityChanged(false)
+      activityChanged(isStranded)
       try? await Task.sleep(for: Self.retryAfter)
     }
   }
