@@ -99,7 +99,6 @@ extension ActiveShard {
     guard let before = table.groups[key.group]?.members[key.member]?.assignment, before != assignment else { return }
     emit(.assignmentChanged(key.group, key.member, assignment))
     guard before.pendingRevocation != assignment.pendingRevocation else { return }
-    sessions[key, default: Session()].revokingWrite = outbox.comingWrite
     untold.append((key, outbox.comingWrite))
     deadlines.clear(.rebalance(key))
   }

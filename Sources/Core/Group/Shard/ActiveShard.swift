@@ -28,8 +28,6 @@ struct ActiveShard: Sendable {
     var isHeld = false
     /// The last reply.
     var told: GroupHeartbeat.Reply?
-    /// The write that last changed which partitions the member has to give up. It hears of that only afterwards.
-    var revokingWrite = WriteID(0)
   }
 
   /// What is not persisted, but outlasts a reload by the same owner.
@@ -45,7 +43,7 @@ struct ActiveShard: Sendable {
   var commitNumbers = CommitNumbers()
   /// The members with a held heartbeat, by its token.
   var held: [RequestToken: MemberKey] = [:]
-  /// The members whose `revokingWrite` is pending, in the order of the writes.
+  /// The pending writes that change which partitions a member has to give up, in order. It hears of that only afterwards.
   var untold: [(key: MemberKey, write: WriteID)] = []
   var deadlines = Deadlines<Deadline>()
   /// The records emitted so far for the current event.
@@ -127,7 +125,10 @@ struct ActiveShard: Sendable {
     instant = now
     let told = untold.prefix { $0.write <= id }
     untold.removeFirst(told.count)
-    for (key, write) in told where sessions[key]?.revokingWrite == write { watchRevocation(of: key) }
+    if !told.isEmpty {
+      let changedAgain = Set(untold.map(\.key))
+      for (key, _) in told where !changedAgain.contains(key) { watchRevocation(of: key) }
+    }
     outbox.written(upTo: id)
     commitNumbers.written(upTo: id)
     effects += outbox.takeReady()

@@ -28,7 +28,7 @@ final class Route: Sendable {
   init(path: String, action: Action) {
     self.path = path
     self.action = action
-    isInternal = path.hasPrefix("/newswire.internal.")
+    isInternal = path.hasPrefix(Router.internalPrefix)
   }
 }
 

@@ -3,6 +3,9 @@ public import Messages
 
 /// The methods of a server. Must be complete before the server starts.
 public struct Router: Sendable {
+  /// How the paths of methods begin that only nodes call.
+  public static let internalPrefix = "/newswire.internal."
+
   /// Called once per call before its handler, on the connection's loop. If it returns a status, the call ends with
   /// that.
   public var authorize: (@Sendable (CallContext) -> Status?)?

@@ -141,9 +141,8 @@ final class ProduceOperation {
     }
     let now = wallClock()
     let effort = ProducePlan.effort(for: request, topic.configuration)
-    let (allowance, mayCompress) = (
-      lane.produceSpares.allowance.renewed(at: loop.now), topic.configuration.codec != .none
-    )
+    let allowance = lane.produceSpares.allowance.renewed(at: loop.now)
+    let mayCompress = topic.configuration.codec != .none
     if effort == .little, !mayCompress || allowance.hasTime {
       do throws(Refusal) {
         try allowance.timed(if: mayCompress) { () throws(Refusal) in

@@ -111,9 +111,7 @@ extension MetadataImage {
     }
     return self
   }
-}
 
-extension MetadataImage {
   fileprivate func answer(
     describing topics: [NewswireV1.TopicDescription], nextPageToken: String = ""
   ) -> NewswireV1.DescribeTopicsResponse {

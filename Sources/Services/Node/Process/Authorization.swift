@@ -23,7 +23,7 @@ public struct Authorization: Sendable {
       return Refusal(
         .permissionDenied, "\(node) belongs to the cluster \"\(node.cluster)\", but this node to \"\(cluster)\"")
     }
-    guard path.hasPrefix("/newswire.internal.") else { return nil }
+    guard path.hasPrefix(Router.internalPrefix) else { return nil }
     guard let rule = rules.first(where: { path.hasPrefix($0.prefix) }) else {
       return Refusal(.permissionDenied, "\(path) is not served by this node")
     }
