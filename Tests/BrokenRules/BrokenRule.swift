@@ -24,6 +24,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
   case feedsWhoMissedMarks = "a follower goes on behind tombstones that are gone"
   case takesMissingForNew = "a log that has vanished is taken for one that was never created"
   case trustsUnsynced = "a log that is never synced counts as whole after a crash"
+  case cutsHollowLogs = "a compacted log is kept where an unclean election cuts its newer records"
 
   /// The wiring that breaks the rule.
   func wiring() -> Wiring {
@@ -45,6 +46,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
     case .feedsWhoMissedMarks: FeedsWhoMissedMarks()
     case .takesMissingForNew: TakesMissingForNew()
     case .trustsUnsynced: TrustsUnsynced()
+    case .cutsHollowLogs: CutsHollowLogs()
     }
   }
 
@@ -53,10 +55,10 @@ enum BrokenRule: String, CaseIterable, Sendable {
     var plan = HistoryPlan()
     switch self {
     case .takesMissingForNew: plan.faults = [.vanish, .kill]
+    case .cutsHollowLogs: (plan.faults, plan.faultCount) = ([.unclean], 8)
     case .ignoresBrokerEpoch:
       // Replicas are lost and come back with less data, while messages about their earlier state are still in transit.
-      plan.faults = [.flip, .disk, .kill, .pause, .oneway, .slow, .delay, .reorder]
-      (plan.lateness, plan.groupMembers) = (0.3, 0)
+      (plan.faults, plan.groupMembers) = ([.vanish, .disk, .kill, .slow, .cut], 0)
     case .followsOldLeaders:
       // Leaders change while their batches are still in transit.
       plan.faults = [.kill, .pause, .oneway, .delay, .reorder]
@@ -181,10 +183,17 @@ private final class AnswersBeforeMetadataIsSynced: Wiring {
 }
 
 private final class IgnoresBrokerEpoch: Wiring {
+  private var attempts: [AlterPartitions.Change: Int] = [:]
+
   override func request(_ request: MetadataRequest, in image: MetadataImage) -> MetadataRequest {
     func present(_ broker: BrokerID, else epoch: BrokerEpoch) -> BrokerEpoch { image.broker(broker)?.epoch ?? epoch }
     switch request {
     case .alterPartitions(var request):
+      // The first attempts get lost, which leaves a follower time to lose its disk.
+      request.changes.removeAll { change in
+        attempts[change, default: 0] += 1
+        return attempts[change, default: 0] < 3 && change.isr.allSatisfy { $0.epoch == image.broker($0.broker)?.epoch }
+      }
       request.brokerEpoch = present(request.broker, else: request.brokerEpoch)
       for index in request.changes.indices {
         request.changes[index].isr = request.changes[index].isr.map { member in
@@ -241,4 +250,8 @@ private final class FeedsWhoMissedMarks: Wiring {
     history.tombstonesRemovedEnd = .zero
     return history
   }
+}
+
+private final class CutsHollowLogs: Wiring {
+  override var copiesHollowLogs: Bool { false }
 }

@@ -31,8 +31,10 @@ final class Checker {
     let epoch: LeaderEpoch
   }
 
-  /// The acknowledged prefix of a partition's log, without gaps.
+  /// The acknowledged prefix of a partition's log in one era, without gaps.
   private struct Committed {
+    /// The era's first leader had no batches before this offset, so nothing is known about them.
+    var start = Offset.zero
     var end = Offset.zero
     /// The end of the acknowledged records as of each leader epoch, in order.
     var ends: [(epoch: LeaderEpoch, end: Offset)] = []
@@ -44,15 +46,20 @@ final class Checker {
   private unowned let world: World
   private(set) var acknowledged = 0
   private var owners: [EpochOwner: BrokerID] = [:]
-  private var contents: [EpochPlace: UInt32] = [:]
-  private var committed: [TopicPartition: Committed] = [:]
+  private var contents: [EpochPlace: SimulatedLog.Stored] = [:]
+  private var committed: [Era: Committed] = [:]
   private var watermarks: [EpochOwner: Offset] = [:]
   private var metadata: [MetadataRecord] = []
 
   init(_ world: World) { self.world = world }
 
   /// The end of the acknowledged records. Exclusive.
-  func committedEnd(_ place: TopicPartition) -> Offset { committed[place]?.end ?? .zero }
+  func committedEnd(_ place: TopicPartition) -> Offset { committedEnd(world.eras.latest(place)) }
+
+  func committedEnd(_ era: Era) -> Offset { committed[era]?.end ?? .zero }
+
+  /// False from an unclean election until its winner leads.
+  func hasBegun(_ era: Era) -> Bool { era.number == 0 || committed[era] != nil }
 
   // MARK: Leaders
 
@@ -63,20 +70,40 @@ final class Checker {
       world.violate("OneLeaderPerEpoch", place, "brokers \(other) and \(broker) lead \(place) in epoch \(epoch)")
     }
     owners[owner] = broker
+    let era = world.eras[place, epoch]
+    if !hasBegun(era) { begin(era, in: epoch, with: storage) }
     // A broker that was paused may take up a leadership late and lack what its successors have acknowledged.
-    guard let known = committed[place], let end = known.ends.last(where: { $0.epoch < epoch })?.end else { return }
+    guard let known = committed[era], let end = known.ends.last(where: { $0.epoch < epoch })?.end else { return }
     guard storage.log.logEndOffset >= end else {
       return world.violate(
         "AckedIsDurable", place,
         "broker \(broker) leads \(place) in epoch \(epoch) with a log that ends at \(storage.log.logEndOffset); "
           + "everything before \(end) was acknowledged before")
     }
-    compare(place, storage.batches(from: storage.log.logStartOffset, below: end), at: broker)
+    compare(era, storage.batches(from: storage.log.logStartOffset, below: end), at: broker)
     world.cleaningChecker.led(place, in: epoch, by: broker, storage, below: end)
   }
 
+  /// Takes the log of an unclean election's winner as acknowledged.
+  private func begin(_ era: Era, in epoch: LeaderEpoch, with storage: SimulatedLog) {
+    let end = storage.log.logEndOffset
+    let start = storage.batches.first?.header.baseOffset ?? end
+    var known = Committed(start: start, end: start, ends: [(epoch, end)])
+    var originals: [SimulatedLog.Stored] = []
+    while known.end < end {
+      guard let written = storage.log.epochs.epoch(at: known.end),
+        let batch = contents[EpochPlace(place: era.place, epoch: written, offset: known.end)]
+      else { return world.violate("LogsAgree", era.place, "no leader has written the winner's batch at \(known.end)") }
+      originals.append(batch)
+      note(era.place, batch, in: &known)
+    }
+    committed[era] = known
+    world.cleaningChecker.begin(era, with: storage, originals: originals)
+  }
+
   /// Checks *OffsetsAreDense*, and that each offset has only one content per epoch.
-  func appended(_ place: TopicPartition, _ header: RecordBatchHeader, expected: Offset, by broker: BrokerID) {
+  func appended(_ place: TopicPartition, _ batch: SimulatedLog.Stored, expected: Offset, by broker: BrokerID) {
+    let header = batch.header
     guard header.baseOffset == expected, let epoch = header.leaderEpoch else {
       return world.violate(
         "OffsetsAreDense", place, "broker \(broker) put \(expected) of \(place) at \(header.baseOffset)")
@@ -84,46 +111,47 @@ final class Checker {
     // A cleaned batch differs from the one that was appended.
     guard !header.isCleaned else { return }
     let key = EpochPlace(place: place, epoch: epoch, offset: header.baseOffset)
-    if let other = contents.updateValue(header.checksum, forKey: key), other != header.checksum {
+    if let other = contents.updateValue(batch, forKey: key), other.header.checksum != header.checksum {
       world.violate(
         "OneLeaderPerEpoch", place, "offset \(header.baseOffset) of \(place) has two contents in epoch \(epoch)")
     }
   }
 
-  /// Forgets a batch that a full disk has rejected: no other replica has seen it, so its offset may be reused.
+  /// Forgets a batch that its leader's full disk has rejected: no other replica has seen it, so its offset may be reused.
   func gaveUp(_ place: TopicPartition, _ header: RecordBatchHeader) {
     guard let epoch = header.leaderEpoch else { return }
     let key = EpochPlace(place: place, epoch: epoch, offset: header.baseOffset)
-    if contents[key] == header.checksum { contents[key] = nil }
+    if contents[key]?.header.checksum == header.checksum { contents[key] = nil }
   }
 
   // MARK: The high watermark
 
   /// Checks *WatermarkMonotonic*, *LogsAgree* and *IdempotentOnce*. `batches` are those that the watermark has passed.
   func watermark(
-    _ place: TopicPartition, _ offset: Offset, leaderEpoch: LeaderEpoch?, at broker: BrokerID,
+    _ place: TopicPartition, _ offset: Offset, in epoch: LeaderEpoch, isLeader: Bool, at broker: BrokerID,
     _ batches: ArraySlice<SimulatedLog.Stored>
   ) {
-    if let leaderEpoch {
-      let owner = EpochOwner(place: place, epoch: leaderEpoch)
-      if let before = watermarks.updateValue(offset, forKey: owner), before > offset {
-        world.violate(
-          "WatermarkMonotonic", place, "it went from \(before) to \(offset) in epoch \(leaderEpoch) of \(place)")
-      }
+    let (owner, era) = (EpochOwner(place: place, epoch: epoch), world.eras[place, epoch])
+    if isLeader, let before = watermarks.updateValue(offset, forKey: owner), before > offset {
+      world.violate("WatermarkMonotonic", place, "it went from \(before) to \(offset) in epoch \(epoch) of \(place)")
     }
-    compare(place, batches, at: broker)
-    var known = committed.removeValue(forKey: place) ?? Committed()
-    defer { committed[place] = known }
+    // The winner of an unclean election moves it while it takes up the leadership.
+    guard hasBegun(era) else { return }
+    compare(era, batches, at: broker)
+    var known = committed.removeValue(forKey: era) ?? Committed()
+    defer { committed[era] = known }
     for batch in batches where batch.header.baseOffset >= known.end {
       guard batch.header.baseOffset == known.end else {
         return world.violate(
           "OffsetsAreDense", place, "\(place) goes on at \(batch.header.baseOffset) behind \(known.end)")
       }
       note(place, batch, in: &known)
+      world.groupChecker.passed(place, batch)
+      world.cleaningChecker.passed(era, batch)
     }
-    if let leaderEpoch, known.end > (known.ends.last?.end ?? .zero) {
-      if known.ends.last?.epoch == leaderEpoch { known.ends.removeLast() }
-      known.ends.append((leaderEpoch, known.end))
+    if isLeader, known.end > (known.ends.last?.end ?? .zero) {
+      if known.ends.last?.epoch == epoch { known.ends.removeLast() }
+      known.ends.append((epoch, known.end))
     }
   }
 
@@ -131,10 +159,8 @@ final class Checker {
     let header = batch.header
     known.batches[header.baseOffset] = Content(header)
     known.end = header.nextOffset
-    world.groupChecker.passed(place, batch)
-    world.cleaningChecker.passed(place, batch)
     guard let stamp = header.producer, stamp.baseSequence >= 0 else { return }
-    let next = known.sequences[stamp.id] ?? 0
+    let next = known.sequences[stamp.id] ?? (known.start > .zero ? stamp.baseSequence : 0)
     guard stamp.baseSequence == next else {
       return world.violate(
         "IdempotentOnce", place,
@@ -144,36 +170,39 @@ final class Checker {
     known.sequences[stamp.id] = next + header.lastOffsetDelta + 1
   }
 
-  private func compare(_ place: TopicPartition, _ batches: ArraySlice<SimulatedLog.Stored>, at broker: BrokerID) {
-    guard let known = committed[place] else { return }
-    for batch in batches where batch.header.baseOffset < known.end {
-      guard isKnown(batch, of: place, in: known) else {
+  private func compare(_ era: Era, _ batches: ArraySlice<SimulatedLog.Stored>, at broker: BrokerID) {
+    guard let known = committed[era] else { return }
+    for batch in batches where (known.start..<known.end).contains(batch.header.baseOffset) {
+      guard isKnown(batch, of: era, in: known) else {
         return world.violate(
-          "LogsAgree", place,
-          "broker \(broker) has another batch at \(batch.header.baseOffset) of \(place) than the one that was "
+          "LogsAgree", era.place,
+          "broker \(broker) has another batch at \(batch.header.baseOffset) of \(era.place) than the one that was "
             + "acknowledged")
       }
     }
   }
 
   /// True if the batch was acknowledged, or is what a cleaning has left of acknowledged batches.
-  private func isKnown(_ batch: SimulatedLog.Stored, of place: TopicPartition, in known: Committed) -> Bool {
+  private func isKnown(_ batch: SimulatedLog.Stored, of era: Era, in known: Committed) -> Bool {
     known.batches[batch.header.baseOffset] == Content(batch.header)
-      || batch.header.nextOffset <= known.end && world.cleaningChecker.isLeftOver(batch, of: place)
+      || batch.header.nextOffset <= known.end && world.cleaningChecker.isLeftOver(batch, of: era)
   }
 
   // MARK: Clients
 
   /// Checks an acks=all answer: every in-sync replica must hold the batches, starting at `offset` if the answer
   /// contains one.
-  func acknowledged(_ place: TopicPartition, at offset: Offset?, _ batches: [RecordBatchHeader]) {
+  func acknowledged(_ place: TopicPartition, in epoch: LeaderEpoch, at offset: Offset?, _ batches: [RecordBatchHeader])
+  {
     acknowledged += 1
+    let known = committed[world.eras[place, epoch]] ?? Committed()
+    if let offset, offset < known.start { return }
     var next = offset
     for batch in batches {
       world.fold(UInt64(batch.checksum))
-      let content = next.flatMap { committed[place]?.batches[$0] }
+      let content = next.flatMap { known.batches[$0] }
       next = content?.nextOffset
-      let isThere = offset == nil ? hasCommitted(place, batch) : content?.checksum == batch.checksum
+      let isThere = offset == nil ? hasCommitted(batch, in: known) : content?.checksum == batch.checksum
       guard isThere else {
         return world.violate(
           "AckedIsDurable", place,
@@ -184,15 +213,16 @@ final class Checker {
   }
 
   /// True if the producer's records up to the end of the batch are committed. They are committed in sequence order.
-  private func hasCommitted(_ place: TopicPartition, _ batch: RecordBatchHeader) -> Bool {
-    guard let stamp = batch.producer, let next = committed[place]?.sequences[stamp.id] else { return false }
+  private func hasCommitted(_ batch: RecordBatchHeader, in known: Committed) -> Bool {
+    guard let stamp = batch.producer, let next = known.sequences[stamp.id] else { return known.start > .zero }
     return next > stamp.baseSequence + batch.lastOffsetDelta
   }
 
   /// Checks *ReadsAreCommitted*.
-  func read(_ place: TopicPartition, _ batches: [SimulatedLog.Stored]) {
-    let known = committed[place] ?? Committed()
-    for batch in batches where !isKnown(batch, of: place, in: known) {
+  func read(_ place: TopicPartition, in epoch: LeaderEpoch, _ batches: [SimulatedLog.Stored]) {
+    let era = world.eras[place, epoch]
+    let known = committed[era] ?? Committed()
+    for batch in batches where !isKnown(batch, of: era, in: known) {
       return world.violate(
         "ReadsAreCommitted", place, "offset \(batch.header.baseOffset) of \(place) was read, but never acknowledged")
     }
@@ -200,8 +230,9 @@ final class Checker {
 
   /// Checks at the end of the run, after healing, that a replica holds every acknowledged record.
   func settled(_ place: TopicPartition, in epoch: LeaderEpoch, at broker: BrokerID, _ storage: SimulatedLog) {
-    guard let known = committed[place] else { return }
-    compare(place, storage.batches(from: storage.log.logStartOffset, below: known.end), at: broker)
+    let era = world.eras[place, epoch]
+    guard let known = committed[era] else { return }
+    compare(era, storage.batches(from: storage.log.logStartOffset, below: known.end), at: broker)
     world.cleaningChecker.led(place, in: epoch, by: broker, storage, below: known.end)
   }
 }
@@ -229,7 +260,12 @@ extension Checker {
     for record in records {
       switch record {
       case .partitionChanged(let place, let state):
-        if let before = changed[place] ?? image.partition(place) { check(place, from: before, to: state) }
+        if let before = changed[place] ?? image.partition(place) {
+          check(place, from: before, to: state)
+          for broker in state.isr where !before.members.contains(broker) && state.leaderEpoch == before.leaderEpoch {
+            joined(place, in: state.leaderEpoch, image.broker(broker))
+          }
+        }
         changed[place] = state
       case .brokerAvailabilityChanged(_, .fenced): world.count(.fencings)
       default: break
@@ -237,6 +273,19 @@ extension Checker {
     }
     metadata += records
     world.fold(UInt64(metadata.count))
+  }
+
+  /// Checks that a replica that joins the in-sync set holds what was acknowledged, unless it is about to report a loss.
+  private func joined(_ place: TopicPartition, in epoch: LeaderEpoch, _ broker: Broker?) {
+    guard let broker, let process = world.process(at: .broker(broker.id)) as? BrokerProcess,
+      process.epoch == broker.epoch, !process.hasDamage(of: place)
+    else { return }
+    let (held, end) = (
+      process.replica(place)?.storage.log.logEndOffset ?? .zero, committedEnd(world.eras[place, epoch])
+    )
+    guard held < end else { return }
+    world.violate(
+      "AckedIsDurable", place, "broker \(broker.id) joins the in-sync set of \(place) at \(held), not at \(end)")
   }
 
   private func check(_ place: TopicPartition, from old: PartitionState, to new: PartitionState) {

@@ -6,11 +6,19 @@ import SegmentedLog
 ///
 /// It knows every record that was ever committed.
 final class CleaningChecker {
-  /// The committed history of one partition.
+  /// The committed history of one partition in one era.
   fileprivate struct Past {
     let configuration: TopicConfiguration
-    /// Every record with the time of its commit, indexed by offset.
+    /// The offset of the first record in `records`.
+    var start = Offset.zero
+    /// Every record with the time of its commit, by offset. Those that the era began with count as old.
     var records: [(record: SimulatedLog.Record, at: Instant)] = []
+    /// The records that the era's first leader lacked, maybe because of newer ones that were lost.
+    var missing: Set<Offset> = []
+    /// The end of the log that the era began with.
+    var inheritedEnd = Offset.zero
+    /// The furthest that one of its leaders has moved the log's start.
+    var startMax = Offset.zero
     /// Confirmed deletions: the leader of `epoch` has reported that all records before `end` are deleted.
     var deletions: [(epoch: LeaderEpoch, end: Offset)] = []
 
@@ -22,35 +30,46 @@ final class CleaningChecker {
   }
 
   private unowned let world: World
-  private var pasts: [TopicPartition: Past] = [:]
+  private var pasts: [Era: Past] = [:]
 
   init(_ world: World) { self.world = world }
 
   /// Starts checking a partition if its topic's settings lead to cleaning during a run.
   func watch(_ place: TopicPartition, _ configuration: TopicConfiguration) {
-    guard pasts[place] == nil, configuration.isCleanedInHistories else { return }
-    pasts[place] = Past(configuration: configuration)
+    let era = Era(place: place, number: 0)
+    guard pasts[era] == nil, configuration.isCleanedInHistories else { return }
+    pasts[era] = Past(configuration: configuration)
+  }
+
+  /// Begins an era with the log of its first leader, whose batches were once written as `originals`.
+  func begin(_ era: Era, with storage: SimulatedLog, originals: [SimulatedLog.Stored]) {
+    guard let configuration = pasts[Era(place: era.place, number: 0)]?.configuration else { return }
+    let (records, end) = (originals.flatMap(SimulatedLog.records(of:)), storage.log.logEndOffset)
+    let held = storage.batches.flatMap(SimulatedLog.records(of:)).map(\.offset)
+    pasts[era] = Past(
+      configuration: configuration, start: records.first?.offset ?? end, records: records.map { ($0, Instant(0)) },
+      missing: Set(records.map(\.offset)).subtracting(held), inheritedEnd: end, startMax: storage.log.logStartOffset)
   }
 
   // MARK: What is committed
 
   /// Records a batch that a high watermark has passed for the first time.
-  func passed(_ place: TopicPartition, _ batch: SimulatedLog.Stored) {
-    guard let past = pasts[place] else { return }
-    guard !batch.header.isCleaned, batch.header.baseOffset.rawValue == past.records.count else {
+  func passed(_ era: Era, _ batch: SimulatedLog.Stored) {
+    guard let end = pasts[era]?.end else { return }
+    guard !batch.header.isCleaned, batch.header.baseOffset == end else {
       return world.violate(
-        "WatermarkCleaned", place,
-        "the batch at \(batch.header.baseOffset) of \(place) was cleaned before it was acknowledged")
+        "WatermarkCleaned", era.place,
+        "the batch at \(batch.header.baseOffset) of \(era.place) was cleaned before it was acknowledged")
     }
-    for record in SimulatedLog.records(of: batch) { pasts[place]?.records.append((record, world.now)) }
+    for record in SimulatedLog.records(of: batch) { pasts[era]?.records.append((record, world.now)) }
   }
 
   /// True if every record of the batch is identical to an acknowledged one, so that it may be the result of a cleaning.
-  func isLeftOver(_ batch: SimulatedLog.Stored, of place: TopicPartition) -> Bool {
-    guard let past = pasts[place], past.configuration.cleanupPolicy.compacts, batch.header.isCleaned else {
+  func isLeftOver(_ batch: SimulatedLog.Stored, of era: Era) -> Bool {
+    guard let past = pasts[era], past.configuration.cleanupPolicy.compacts, batch.header.isCleaned else {
       return false
     }
-    return SimulatedLog.records(of: batch).allSatisfy { past.has($0) }
+    return SimulatedLog.records(of: batch).allSatisfy { past.commitTime(of: $0) != nil }
   }
 
   // MARK: What goes
@@ -58,10 +77,10 @@ final class CleaningChecker {
   /// Checks the batches that retention has deleted (`gone`): they must be acknowledged, and too old or beyond the size
   /// limit.
   func retained(
-    _ place: TopicPartition, _ log: SegmentedLog, _ gone: [SimulatedLog.Stored], at now: Timestamp,
-    below highWatermark: Offset
+    _ place: TopicPartition, in epoch: LeaderEpoch, _ log: SegmentedLog, _ gone: [SimulatedLog.Stored],
+    at now: Timestamp, below highWatermark: Offset
   ) {
-    guard let past = pasts[place] else { return }
+    guard let past = pasts[world.eras[place, epoch]] else { return }
     let configuration = past.configuration
     if log.logStartOffset > highWatermark {
       world.violate(
@@ -87,18 +106,22 @@ final class CleaningChecker {
     _ place: TopicPartition, _ log: SegmentedLog, from old: [SimulatedLog.Stored], to new: [SimulatedLog.Stored],
     by broker: BrokerID
   ) {
-    guard let past = pasts[place] else { return }
+    // The log may still be that of an earlier era.
+    let pasts = world.eras.latest(place).withEarlier.compactMap { self.pasts[$0] }
+    guard !pasts.isEmpty else { return }
     let kept = Set(new.flatMap { SimulatedLog.records(of: $0).map(\.offset) })
     for record in old.flatMap(SimulatedLog.records(of:)) where record.value == nil && !kept.contains(record.offset) {
-      guard record.offset >= log.logStartOffset, past.isLastWord(record) else { continue }
+      guard record.offset >= log.logStartOffset else { continue }
+      let owners = pasts.filter { $0.commitTime(of: record) != nil }
+      guard owners.allSatisfy({ $0.isLastWord(record) }) else { continue }
       world.count(.tombstonesRemoved)
-      guard past.records.indices.contains(Int(record.offset.rawValue)) else {
+      guard let committed = owners.compactMap({ $0.commitTime(of: record) }).min() else {
         return world.violate(
           "MarksStay", place,
           "broker \(broker) removed the mark at \(record.offset) of \(place) before it was acknowledged")
       }
-      let age = world.now - past.records[Int(record.offset.rawValue)].at
-      guard age < past.configuration.deleteRetention, !world.haveClocksGoneWrong else { continue }
+      let age = world.now - committed
+      guard age < pasts[0].configuration.deleteRetention, !world.haveClocksGoneWrong else { continue }
       return world.violate(
         "MarksStay", place,
         "broker \(broker) removed the mark at \(record.offset) of \(place) \(age) after it was acknowledged")
@@ -112,8 +135,17 @@ final class CleaningChecker {
   func led(
     _ place: TopicPartition, in epoch: LeaderEpoch, by broker: BrokerID, _ storage: SimulatedLog, below end: Offset
   ) {
-    guard let past = pasts[place] else { return }
+    let era = world.eras[place, epoch]
+    guard let past = pasts[era] else { return }
     let start = storage.log.logStartOffset
+    // What earlier eras have deleted of the log that this one began with may stay deleted.
+    let startMax = era.withEarlier.dropFirst().compactMap { pasts[$0]?.startMax }
+      .reduce(past.startMax) { max($0, min($1, past.inheritedEnd)) }
+    if start > startMax {
+      world.violate(
+        "AckedIsDurable", place,
+        "broker \(broker) has \(place) from \(start) on, where only records before \(startMax) were deleted")
+    }
     if start < past.deletedEnd(in: epoch) {
       world.violate(
         "DeletedStaysDeleted", place,
@@ -123,14 +155,16 @@ final class CleaningChecker {
     guard past.configuration.cleanupPolicy.compacts else { return }
     var view = KeyedView()
     for batch in storage.batches(from: start, below: end) { view.take(batch, from: start) }
-    check(place, view, start..<max(start, end), isStrict: true, "broker \(broker)")
+    check(era, view, start..<max(start, end), isStrict: true, "broker \(broker)")
   }
 
   /// Checks what a consumer has learnt about each key by reading all of `range`. `isStrict` means that it read a single
   /// log that did not change meanwhile; otherwise it may have missed a tombstone that was removed.
-  func check(_ place: TopicPartition, _ view: KeyedView, _ range: Range<Offset>, isStrict: Bool, _ who: String) {
-    guard let past = pasts[place], past.configuration.cleanupPolicy.compacts else { return }
+  func check(_ era: Era, _ view: KeyedView, _ range: Range<Offset>, isStrict: Bool, _ who: String) {
+    guard let past = pasts[era], past.configuration.cleanupPolicy.compacts else { return }
+    let place = era.place
     for (key, last) in past.lastWords(in: range).sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
+      guard !past.missing.contains(last.offset) else { continue }
       let found = view.lasts[key]
       if last.value != nil, found != last.offset {
         return world.violate(
@@ -149,15 +183,21 @@ final class CleaningChecker {
 
   // MARK: What is deleted on demand
 
+  /// The leader of `epoch` has decided to delete the records before `offset`.
+  func startMoved(_ place: TopicPartition, to offset: Offset, in epoch: LeaderEpoch) {
+    let era = world.eras[place, epoch]
+    if let known = pasts[era]?.startMax, offset > known { pasts[era]?.startMax = offset }
+  }
+
   /// The leader of `epoch` has confirmed that all records before `offset` are deleted.
   func deleted(_ place: TopicPartition, before offset: Offset, in epoch: LeaderEpoch) {
     world.count(.recordsDeleted)
-    pasts[place]?.deletions.append((epoch, offset))
+    pasts[world.eras[place, epoch]]?.deletions.append((epoch, offset))
   }
 
   /// Checks the offset from which the leader of `epoch` serves a reader.
   func served(_ place: TopicPartition, from offset: Offset, by broker: BrokerID, in epoch: LeaderEpoch) {
-    guard let past = pasts[place], offset < past.deletedEnd(in: epoch) else { return }
+    guard let past = pasts[world.eras[place, epoch]], offset < past.deletedEnd(in: epoch) else { return }
     world.violate(
       "DeletedStaysDeleted", place,
       "broker \(broker) served offset \(offset) of \(place), where everything before \(past.deletedEnd(in: epoch)) was "
@@ -179,20 +219,23 @@ struct KeyedView {
 }
 
 extension CleaningChecker.Past {
-  fileprivate func has(_ record: SimulatedLog.Record) -> Bool {
-    let index = Int(record.offset.rawValue)
-    return records.indices.contains(index) && records[index].record == record
+  fileprivate var end: Offset { start + Int64(records.count) }
+
+  /// When the record was committed; nil if it never was.
+  fileprivate func commitTime(of record: SimulatedLog.Record) -> Instant? {
+    let index = Int(record.offset - start)
+    return records.indices.contains(index) && records[index].record == record ? records[index].at : nil
   }
 
   /// True if no later record with the same key has been committed.
   fileprivate func isLastWord(_ record: SimulatedLog.Record) -> Bool {
-    !records.dropFirst(Int(record.offset.rawValue) + 1).contains { $0.record.key == record.key }
+    !records.dropFirst(Int(record.offset - start) + 1).contains { $0.record.key == record.key }
   }
 
   /// The latest record of each key in a range of offsets.
   fileprivate func lastWords(in range: Range<Offset>) -> [[UInt8]: SimulatedLog.Record] {
     var lasts: [[UInt8]: SimulatedLog.Record] = [:]
-    for (record, _) in records[Int(range.lowerBound.rawValue)..<min(records.count, Int(range.upperBound.rawValue))] {
+    for (record, _) in records where range.contains(record.offset) {
       if let key = record.key { lasts[key] = record }
     }
     return lasts

@@ -73,6 +73,8 @@ final class CleanedConsumerClient: PartitionClient {
     // Ignores the answer to an outdated request.
     guard from == pass?.offset else { return }
     var pass = self.pass ?? Pass(start: answer.logStartOffset, offset: answer.logStartOffset, source: answer.source)
+    let era = world.eras[place, answer.source.leaderEpoch]
+    guard era == world.eras[place, pass.source.leaderEpoch] else { return self.pass = nil }
     pass.isOfOneLog = pass.isOfOneLog && pass.source == answer.source
     for batch in answer.batches where batch.header.nextOffset > pass.offset {
       world.count(.batchesRead)
@@ -85,19 +87,19 @@ final class CleanedConsumerClient: PartitionClient {
     }
     self.pass = pass
     // The pass can be checked only when it has covered everything acknowledged.
-    guard pass.offset >= world.checker.committedEnd(place) else { return }
+    guard pass.offset >= world.checker.committedEnd(era) else { return }
     world.count(.cleanedReads)
     if pass.isOfOneLog { world.count(.strictReads) }
     world.cleaningChecker.check(
-      place, pass.view, pass.start..<pass.offset, isStrict: pass.isOfOneLog, "a consumer that read from \(pass.start)")
+      era, pass.view, pass.start..<pass.offset, isStrict: pass.isOfOneLog, "a consumer that read from \(pass.start)")
     end = max(end, pass.offset)
     self.pass = nil
   }
 
-  /// Starts a new pass: the next offset has been deleted. Any other reason for being out of range is a violation.
+  /// Starts a new pass: the next offset has been deleted, or lost in an unclean election. Any other reason for being out of range is a violation.
   private func outOfRange(_ refusal: Refusal) {
     let start = refusal.metadata["log_start_offset"].flatMap { Int64($0) }.map { Offset($0) }
-    if let start, let pass, pass.offset >= start {
+    if let start, let pass, pass.offset >= start, world.eras.latest(place).number == 0 {
       world.violate(
         "ReadsAreCommitted", place,
         "a consumer at \(pass.offset) was told that it is out of range: \(refusal.message)")

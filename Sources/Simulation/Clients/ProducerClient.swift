@@ -43,7 +43,13 @@ final class ProducerClient: PartitionClient {
     }
   }
 
-  private let producer: ProducerID
+  private struct Answer {
+    let result: Result<ProduceAcknowledgement, Refusal>
+    /// The leader epoch that the broker knew.
+    var epoch: LeaderEpoch?
+  }
+
+  private var producer: ProducerID
   private var nextSequence: Int32 = 0
   private var pending: [Request] = []
   private(set) var left: Int
@@ -107,36 +113,55 @@ final class ProducerClient: PartitionClient {
   }
 
   private func send(_ request: Request) {
+    guard pending.contains(where: { $0 === request }) else { return }
     world.count(.operations)
+    let isNext = pending.first === request
     world.call(from: self, to: .broker(leader), timeout: world.milliseconds(300...3000)) { [place] process, reply in
       guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<ProduceAcknowledgement, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
+        return reply(Answer(result: .failure(Refusal(.leaderNotAvailable, "no replica"))))
       }
-      replica.produce(request.batches, acks: .all, completion: reply)
+      replica.produce(request.batches, acks: .all) { [unowned replica] in
+        reply(Answer(result: $0, epoch: replica.partition.knownEpoch))
+      }
     } completion: { [self] answer in
-      answered(request, answer)
+      answered(request, answer, wasNext: isNext)
     }
   }
 
-  private func answered(_ request: Request, _ answer: Result<ProduceAcknowledgement, Refusal>?) {
-    switch answer {
-    case .success(let acknowledgement)?: acknowledged(request, at: acknowledgement.baseOffset)
+  private func answered(_ request: Request, _ answer: Answer?, wasNext: Bool) {
+    let epoch = answer?.epoch ?? .zero
+    switch answer?.result {
+    case .success(let acknowledgement)?: acknowledged(request, in: epoch, at: acknowledgement.baseOffset)
     // The leader has seen too many batches since to remember the offset of this one.
-    case .failure(let refusal)? where refusal.reason == .duplicateSequence: acknowledged(request, at: nil)
+    case .failure(let refusal)? where refusal.reason == .duplicateSequence: acknowledged(request, in: epoch, at: nil)
+    case .failure(let refusal)?
+    where [.outOfOrderSequence, .unknownProducerID].contains(refusal.reason) && wasNext
+      && world.eras[place, epoch].number > 0:
+      beginAnew()
     case .failure(let refusal)? where refusal.reason == .fencedProducerEpoch:
       world.violate("IdempotentOnce", place, "a producer without a rival was refused: \(refusal.message)")
     case .failure, nil:
-      if case .failure(let refusal)? = answer { lastRefusal = refusal.message } else { lastRefusal = "no answer came" }
+      if case .failure(let refusal)? = answer?.result {
+        lastRefusal = refusal.message
+      } else {
+        lastRefusal = "no answer came"
+      }
       world.count(.producesRepeated)
       findLeader()
       world.after(world.milliseconds(10...150), self) { [self] in send(request) }
     }
   }
 
-  private func acknowledged(_ request: Request, at offset: Offset?) {
+  /// Takes another ID, because an unclean election has lost records of this one. What is pending stays in doubt.
+  private func beginAnew() {
+    world.count(.producersReplaced)
+    (producer, nextSequence, pending) = (ProducerID(producer.rawValue + 10_000), 0, [])
+  }
+
+  private func acknowledged(_ request: Request, in epoch: LeaderEpoch, at offset: Offset?) {
     world.count(.batchesAcknowledged, request.headers.count)
     world.count(.recordsAcknowledged, request.headers.reduce(0) { $0 + Int($1.recordsCount) })
     pending.removeAll { $0 === request }
-    world.checker.acknowledged(place, at: offset, request.headers)
+    world.checker.acknowledged(place, in: epoch, at: offset, request.headers)
   }
 }

@@ -109,7 +109,8 @@ final class SimulatedCluster {
   /// partition holds them all. A member that does not may be damaged without the coordinator's knowledge, and must not
   /// be the only one left. Where one replica in sync is enough, the coordinator may rely on this one alone at any time.
   func mayLose(_ place: TopicPartition, on broker: BrokerID) -> Bool {
-    guard flush == .disk, coordinator?.pendingMinimumsCount == 0 else { return false }
+    guard flush == .disk, coordinator?.pendingMinimumsCount == 0, world.checker.hasBegun(world.eras.latest(place))
+    else { return false }
     guard let image = coordinator?.image, let state = image.partition(place), let topic = image.topic(place.topic),
       topic.configuration.insyncReplicasMin(replicationFactor: state.replicationFactor) > 1
     else { return false }

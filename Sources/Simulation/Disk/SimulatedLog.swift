@@ -182,7 +182,7 @@ final class SimulatedLog {
     afterAll { [self] in
       do throws(LogFailure) {
         try checkOpen()
-        guard !log.isHollow(cutAt: offset) else {
+        guard !log.isHollow(cutAt: offset) || !world.wiring.copiesHollowLogs else {
           let start = log.ends.keptStartOffset
           return restart(at: start, producers: log.producers.before(start), now: now, completion: completion)
         }
@@ -250,6 +250,9 @@ final class SimulatedLog {
     let count = batches.firstIndex { $0.header.baseOffset >= first } ?? batches.count
     batches.removeFirst(count)
   }
+
+  /// True if all of the log is durable, and no work is pending.
+  var isAtRest: Bool { log.state == .open && log.syncedEnd.offset == log.logEndOffset && queue.isEmpty && !isWorking }
 
   private func afterAll(_ body: @escaping () -> Void) {
     if queue.isEmpty, !isWorking { body() } else { whenIdle.append(body) }

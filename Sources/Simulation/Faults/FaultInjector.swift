@@ -77,6 +77,7 @@ final class FaultInjector {
     case .reassign: return reassign(&chance)
     case .bounce: return bounce(machine, &chance)
     case .minimum: return changeMinimum(&chance)
+    case .unclean: return electUncleanly(&chance)
     case .add:
       guard cluster.machines.count < brokersMax else { return nil }
       cluster.addBroker()
@@ -297,6 +298,28 @@ final class FaultInjector {
   private func move(_ place: TopicPartition, to brokers: [BrokerID]) {
     let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
     cluster.coordinator?.request(.reassignPartitions(ReassignPartitions(moves: [.init(target, to: brokers)]))) { _ in }
+  }
+
+  /// Lets one replica fall behind, and then leaves it as the only one alive.
+  private func electUncleanly(_ chance: inout Seeded) -> String? {
+    guard cluster.flush == .disk, let image = cluster.coordinator?.image,
+      let topic = image.topics(limit: .max).filter({ !$0.name.isInternal && $0.configuration.isCleanedInHistories })
+        .randomElement(using: &chance),
+      let (place, state) = image.partitions(of: topic).first
+    else { return nil }
+    let holders = cluster.machines.filter { state.hasReplica(on: $0.id) }
+    guard let straggler = holders.randomElement(using: &chance) else { return nil }
+    let lag = chance.milliseconds(200...6000)
+    let absences = holders.filter { $0 !== straggler }.map { ($0, chance.milliseconds(1000...3000)) }
+    cluster.crash(straggler, withPower: false, noticedAfter: .milliseconds(10), startAfter: lag)
+    world.after(lag - .milliseconds(100), nil) { [unowned self] in
+      guard !isOver else { return }
+      for (machine, absence) in absences {
+        cluster.crash(machine, withPower: false, noticedAfter: .milliseconds(10), startAfter: absence)
+      }
+      UncleanOperator(cluster: cluster, place: place).watch(for: .seconds(3))
+    }
+    return "broker \(straggler.id) is killed for \(lag), and then the other replicas of \(place), to elect it"
   }
 
   private func changeMinimum(_ chance: inout Seeded) -> String? {

@@ -48,6 +48,8 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case bounce
   /// A topic's `min.insync.replicas` is raised or lowered, or its `flush` is changed if it began with `os`.
   case minimum
+  /// The replicas that hold a cleaned partition's latest records are killed, and an operator elects another one.
+  case unclean
   /// A broker is added.
   case add
   /// Messages are lost, throughout the run.
@@ -85,6 +87,7 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .reassign: "a partition is moved to other brokers, or its move is cancelled"
     case .bounce: "a partition is moved away from a broker that is cut off, and back to it"
     case .minimum: "a topic's min.insync.replicas or flush is changed"
+    case .unclean: "a cleaned partition's in-sync replicas are killed, and an outdated one is elected"
     case .add: "a broker is added"
     case .loss: "messages are lost throughout the run"
     case .duplicate: "messages are duplicated throughout the run"
@@ -101,7 +104,7 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .blackout: 1
     case .cut: 5
     case .flip, .pause: 4
-    case .coordinator, .full, .oneway, .slow: 3
+    case .coordinator, .full, .oneway, .slow, .unclean: 3
     case .group, .member, .sync, .swap, .skew, .disk, .unmount, .vanish, .drain, .reassign, .bounce, .minimum, .restart:
       2
     case .add: 1

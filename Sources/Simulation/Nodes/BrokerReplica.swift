@@ -33,7 +33,6 @@ final class BrokerReplica {
   private var nextRequest: UInt64 = 0
   private var intake = ReplicaIntake()
   private lazy var cleaning = SimulatedCleaning(of: self, on: broker, in: world)
-  private var lastHeard: Instant
   /// The end of the log prefix that has been compared with the acknowledged records.
   private var comparedTo: Offset
   /// The lowest writer number that is not fenced, as far as this replica knows.
@@ -52,9 +51,11 @@ final class BrokerReplica {
       id: place, topic: assignment.topic, broker: broker.id, configuration: assignment.configuration,
       log: storage.log.ends, highWatermark: storage.log.highWatermark)
     world.cleaningChecker.watch(place, assignment.configuration)
-    lastHeard = world.now
     comparedTo = storage.log.logStartOffset
-    storage.onGivenUp = { [unowned self] in self.world.checker.gaveUp(self.place, $0) }
+    storage.onGivenUp = { [unowned self] header in
+      if header.leaderEpoch == partition.leaderEpoch { self.world.checker.gaveUp(self.place, header) }
+      comparedTo = min(comparedTo, header.baseOffset)
+    }
     storage.onProgress = { [unowned self] in logProgressed($0) }
   }
 
@@ -131,7 +132,7 @@ final class BrokerReplica {
       let bounds = try partition.bounds(from: offset)
       let limit = world.wiring.readLimit(bounds, of: partition)
       let batches = Array(try look(from: offset, below: limit))
-      world.checker.read(place, batches)
+      world.checker.read(place, in: bounds.leaderEpoch, batches)
       world.cleaningChecker.served(place, from: offset, by: broker.id, in: bounds.leaderEpoch)
       return .success((batches, bounds))
     } catch { return .failure(error) }
@@ -180,15 +181,9 @@ final class BrokerReplica {
     storage.mend()
     handle(.timeElapsed)
     cleaning.timeElapsed()
-    if case .follower(let following) = partition.role, world.now - lastHeard > .seconds(1) {
-      // A silent connection is re-established.
-      lastHeard = world.now
-      handle(.leaderConnected(following.leader))
-    }
   }
 
   func receive(_ message: ReplicationMessage) {
-    lastHeard = world.now
     switch message {
     case .position(let position, let creditBytes):
       broker.outlet(to: position.replica).asked(place, creditBytes: creditBytes)
@@ -294,7 +289,9 @@ final class BrokerReplica {
       storage.restart(at: start, producers: producers, now: broker.timestamp) { [self] in logCut($0) }
       comparedTo = min(comparedTo, start)
     case .syncLog: storage.sync()
-    case .moveLogStart(let start): storage.deleteRecords(before: start, now: broker.timestamp)
+    case .moveLogStart(let start):
+      if let epoch = partition.leaderEpoch { world.cleaningChecker.startMoved(place, to: start, in: epoch) }
+      storage.deleteRecords(before: start, now: broker.timestamp)
     case .reportDamage(let refusal) where storage.disk.mayBeOutdated: reportDamage(refusal)
     case .reportDamage(let refusal): found(.damaged(file: "\(place)", position: 0, finding: refusal.message))
     }
@@ -317,15 +314,16 @@ final class BrokerReplica {
     do {
       let stored = try storage.append(
         bytes, leaderEpoch: batch.leaderEpoch, sync: batch.sync, now: broker.timestamp)
-      world.checker.appended(place, stored.header, expected: batch.baseOffset, by: broker.id)
+      world.checker.appended(place, stored, expected: batch.baseOffset, by: broker.id)
       world.fold(UInt64(stored.header.checksum) << 32 | UInt64(truncatingIfNeeded: batch.baseOffset.rawValue))
     } catch { world.violate("OffsetsAreDense", place, "broker \(broker.id) could not append: \(error)") }
   }
 
   private func watermarkMoved(to offset: Offset) {
-    let epoch = partition.leaderEpoch
+    guard let epoch = partition.knownEpoch else { return }
     world.checker.watermark(
-      place, offset, leaderEpoch: epoch, at: broker.id, storage.batches(from: comparedTo, below: offset))
+      place, offset, in: epoch, isLeader: partition.leaderEpoch != nil, at: broker.id,
+      storage.batches(from: comparedTo, below: offset))
     comparedTo = max(comparedTo, offset)
   }
 }

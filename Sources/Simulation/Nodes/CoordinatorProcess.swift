@@ -62,6 +62,8 @@ final class CoordinatorProcess: Process {
   }
 
   var image: MetadataImage { metadata.committed }
+  /// False while decisions are not in `image` yet.
+  var hasCommittedAll: Bool { storage.isAtRest }
   /// The number of changes of `min.insync.replicas` that have been decided, but are not in `image` yet.
   var pendingMinimumsCount = 0
 

@@ -37,12 +37,15 @@ final class SimulatedCleaning {
   }
 
   private func applyRetention() {
-    guard let highWatermark = replica.partition.highWatermark else { return }
-    let now = broker.timestamp
+    guard let highWatermark = replica.partition.highWatermark, let epoch = replica.partition.leaderEpoch else { return }
+    let (now, start) = (broker.timestamp, storage.log.logStartOffset)
     let gone = storage.applyRetention(now: now, highWatermark: highWatermark)
+    if storage.log.logStartOffset > start {
+      world.cleaningChecker.startMoved(replica.place, to: storage.log.logStartOffset, in: epoch)
+    }
     guard !gone.isEmpty else { return }
     world.count(.startsMoved)
-    world.cleaningChecker.retained(replica.place, storage.log, gone, at: now, below: highWatermark)
+    world.cleaningChecker.retained(replica.place, in: epoch, storage.log, gone, at: now, below: highWatermark)
     replica.handle(.logAdvanced(storage.log.ends))
     broker.logGrew(replica)
   }

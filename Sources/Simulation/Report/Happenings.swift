@@ -8,6 +8,8 @@ public enum Happening: String, CaseIterable, Sendable {
   case offsetsCommitted = "offsets committed"
   case leaderChanges = "leader changes"
   case eligibleElections = "elections of an eligible replica"
+  case uncleanElections = "unclean elections"
+  case producersReplaced = "producers begun anew"
   case truncations = "truncations"
   case logsEmptied = "logs emptied"
   case logsCleaned = "logs cleaned"

@@ -38,6 +38,9 @@ open class Wiring {
   /// False if cleaned segments replace old ones without being synced first.
   open var syncsCleanedSegments: Bool { true }
 
+  /// False if a compacted log is truncated even where that leaves it incomplete.
+  open var copiesHollowLogs: Bool { true }
+
   /// False if disk folders do not remember which replicas they have held.
   open var listsReplicas: Bool { true }
 

@@ -21,6 +21,7 @@ final class World {
   /// A hash of everything that must be the same in every run with this seed.
   private(set) var hash: UInt64 = 0xcbf2_9ce4_8422_2325
   private(set) lazy var checker = Checker(self)
+  var eras = Eras()
   private(set) lazy var cleaningChecker = CleaningChecker(self)
   private(set) lazy var groupChecker = GroupChecker(self)
   var groupRecords = GroupRecordTable()
