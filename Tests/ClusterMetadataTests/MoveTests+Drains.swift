@@ -98,6 +98,38 @@ extension MoveTests {
     #expect(try drain(&cluster, 1).stuckCount == 1)
   }
 
+  @Test("a waiting move is stuck once its new place is drained too")
+  func drainOfTheNewPlace() throws {
+    var policy = quiet()
+    policy.movesAtOnceMax = 1
+    var cluster = try Cluster(brokers: 4, policy: policy)
+    try cluster.create("orders", assignments: [[1, 2, 3], [1, 2, 3]])
+    #expect(try drain(&cluster, 1).stuckCount == 0)
+    _ = try drain(&cluster, 4)
+    #expect(try drain(&cluster, 1).stuckCount == 1)
+  }
+
+  @Test("a drain avoids the rack of a replica whose broker is down")
+  func drainKnowsAllRacks() throws {
+    var cluster = try Cluster(brokers: 1, policy: quiet())
+    for (id, rack): (Int32, String) in [(2, "b"), (3, "c"), (4, "b"), (5, "c")] {
+      try cluster.start(broker: id, rack: rack)
+    }
+    try cluster.create("orders", assignments: [[1, 2, 3]])
+    try cluster.pass(.seconds(5), alive: [1, 3, 4, 5])
+    _ = try drain(&cluster, 3)
+    #expect(try state(cluster).target == ids(1, 2, 5))
+  }
+
+  @Test("a drained broker gets no new partition, even by name")
+  func drainedIsNotAssigned() throws {
+    var cluster = try Cluster(brokers: 2, policy: quiet())
+    _ = try drain(&cluster, 2)
+    let result = try cluster.create("orders", assignments: [[2, 1]])
+    let refusal = #expect(throws: Refusal.self) { try result.get() }
+    #expect(refusal?.reason == .brokerNotAvailable)
+  }
+
   @Test("what a lost broker alone has is stuck until an unclean election, after which the move ends")
   func drainOfTheLost() throws {
     var cluster = try Cluster(brokers: 4, policy: quiet())

@@ -38,9 +38,12 @@ public struct Placement: Sendable {
   /// The number of the topic's partitions that each broker leads and holds, by index in `brokers`.
   private var topicLeaders: [Int]
   private var topicReplicas: [Int]
+  /// The racks of all brokers that may hold replicas, even if they take no new ones.
+  private let racks: [BrokerID: String]
 
-  /// Creates a placement for a topic that already has the partitions `present`.
-  public init(brokers: [PlacementBroker], present: [PartitionState] = []) {
+  /// Creates a placement for a topic that already has the partitions `present`, on brokers in `racks`.
+  public init(brokers: [PlacementBroker], present: [PartitionState] = [], racks: [BrokerID: String] = [:]) {
+    self.racks = racks
     self.brokers = brokers.sorted { $0.id < $1.id }
     topicLeaders = self.brokers.map { broker in present.count { $0.targetOrReplicas.first == broker.id } }
     topicReplicas = self.brokers.map { broker in present.count { $0.concerns(broker.id) } }
@@ -111,10 +114,9 @@ public struct Placement: Sendable {
   /// The index of the replica to remove first: one that is not in sync, then one on a broker that takes no replicas, then
   /// one that shares its rack, then the last.
   private func leastNeeded(of replicas: [BrokerID], _ state: PartitionState) -> Int? {
-    let usable = replicas.map { id in brokers.first { $0.id == id } }
-    return replicas.indices.map { index in
-      let rackUses = usable[index]?.rack.map { rack in usable.count { $0?.rack == rack } } ?? 1
-      return (state.isr.contains(replicas[index]) ? 0 : 1, usable[index] == nil ? 1 : 0, rackUses, index)
+    replicas.enumerated().map { index, id in
+      let rackUses = racks[id].map { rack in replicas.count { racks[$0] == rack } } ?? 1
+      return (state.isr.contains(id) ? 0 : 1, brokers.contains { $0.id == id } ? 0 : 1, rackUses, index)
     }.max(by: <)?.3
   }
 
@@ -131,7 +133,7 @@ public struct Placement: Sendable {
   private mutating func another(
     beside present: [BrokerID], avoiding: [BrokerID], preferring holders: [BrokerID]
   ) -> BrokerID? {
-    let racks = present.compactMap { id in brokers.first { $0.id == id }?.rack }
+    let racks = present.compactMap { self.racks[$0] }
     let found = best { candidate in
       let broker = brokers[candidate]
       guard !present.contains(broker.id), !avoiding.contains(broker.id) else { return nil }

@@ -54,7 +54,10 @@ extension Draft {
     let usable = usableBrokers
     var placement: Placement?
     for place in candidates {
-      guard let state = image.partition(place), !state.hasCopiedAll || room > 0 else { continue }
+      guard let state = image.partition(place) else { continue }
+      // Only waiting moves are left.
+      if room <= 0, state.adding.isEmpty { break }
+      guard !state.hasCopiedAll || room > 0 else { continue }
       let missing = state.target.filter { !state.hasReplica(on: $0) }
       guard missing.allSatisfy({ id in usable.contains { $0.id == id } }) else { continue }
       var places = placement ?? Placement(brokers: usable.map(counts.load))
@@ -76,11 +79,19 @@ extension Draft {
   func isMoveStuck(_ place: TopicPartition, _ state: PartitionState) -> Bool {
     let lost = state.target.filter { isLost($0, state) }
     return state.leader == nil || lost.contains(where: state.isNewPlace)
+      || state.target.contains { !state.hasReplica(on: $0) && image.broker($0)?.isUsable != true }
       || state.target.count - lost.count < circumstances(place.topic, state).insyncReplicasMinOfTarget
   }
 
   /// The brokers that can take new replicas.
   var usableBrokers: [Broker] { image.brokers.filter(\.isUsable) }
+
+  /// A placement of further replicas for these partitions of one topic.
+  private func placement(beside present: [PartitionState]) -> Placement {
+    Placement(
+      brokers: usableBrokers.map(counts.load), present: present,
+      racks: image.brokersByID.compactMapValues(\.registration.rack))
+  }
 
   // MARK: Draining
 
@@ -158,7 +169,7 @@ extension Draft {
         metadata: ["replication_factor_max": "\(policy.replicationFactorMax)", "broker_count": "\(usable.count)"],
         field: "replication_factor")
     }
-    var placement = Placement(brokers: usable.map(counts.load), present: topic.partitions)
+    var placement = placement(beside: topic.partitions)
     var moved: [(TopicPartition, PartitionState)] = []
     for (index, state) in topic.partitions.enumerated() {
       let place = TopicPartition(topic: topic.id, partition: PartitionIndex(Int32(index)))
@@ -191,8 +202,7 @@ extension Draft {
     for (place, state) in partitions {
       var current =
         if let placement, placement.topic == place.topic { placement.1 } else {
-          Placement(
-            brokers: usableBrokers.map(counts.load), present: image.topic(place.topic)?.partitions ?? [])
+          self.placement(beside: image.topic(place.topic)?.partitions ?? [])
         }
       let target = choose(state, &current)
       placement = (place.topic, current)

@@ -142,9 +142,11 @@ extension Draft {
   /// The current circumstances of a partition of `topic`.
   func circumstances(_ topic: TopicID, _ state: PartitionState) -> PartitionState.Circumstances {
     let configuration = image.topic(topic)?.configuration ?? .default
+    // A closure that held the whole draft would have it copied by every change.
+    let brokers = image.brokersByID
     return PartitionState.Circumstances(
-      availability: { image.broker($0)?.availability(of: state.folder(on: $0)) ?? .fenced },
-      isWilling: { image.broker($0)?.isWilling(state.folder(on: $0)) ?? false },
+      availability: { brokers[$0]?.availability(of: state.folder(on: $0)) ?? .fenced },
+      isWilling: { brokers[$0]?.isWilling(state.folder(on: $0)) ?? false },
       insyncReplicasMin: configuration.insyncReplicasMin(replicationFactor: state.replicationFactor),
       insyncReplicasMinOfTarget: configuration.insyncReplicasMin(replicationFactor: max(state.target.count, 1)))
   }

@@ -57,6 +57,9 @@ extension Draft {
       if let unknown = replicas.first(where: { image.broker($0) == nil }) {
         throw refusal(.unknownBroker, "names broker \(unknown), which is not registered")
       }
+      if let drained = replicas.first(where: { image.broker($0)?.isDraining == true }) {
+        throw refusal(.brokerNotAvailable, "names broker \(drained), which is being drained")
+      }
       guard replicas.contains(where: { image.broker($0)?.availability(of: nil) == .active }) else {
         throw refusal(
           .brokerNotAvailable, "puts a partition on \(replicas) alone, and none of these is active and has disk space")

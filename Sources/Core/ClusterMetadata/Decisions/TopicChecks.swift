@@ -55,7 +55,7 @@ extension Draft {
     image.topic(id).map { topic in
       CreateTopics.Created(
         id: id, name: topic.name, partitionCount: topic.partitions.count,
-        replicationFactor: topic.partitions.first?.replicas.count ?? 0)
+        replicationFactor: topic.partitions.first?.replicationFactor ?? 0)
     }
   }
 

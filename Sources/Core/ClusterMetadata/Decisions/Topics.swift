@@ -167,7 +167,7 @@ extension Draft {
     for (place, state) in image.partitions(of: changed) {
       let circumstances = circumstances(topic, state)
       let before = configuration.insyncReplicasMin(replicationFactor: state.replicationFactor)
-      guard circumstances.insyncReplicasMin != before else { continue }
+      guard circumstances.insyncReplicasMin != before || !state.target.isEmpty else { continue }
       // Without a leader, the eligible replicas still hold everything.
       var next = state.leader == nil ? state : state.settled(in: circumstances)
       next.epoch = state.epoch.next
