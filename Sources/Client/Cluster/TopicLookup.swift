@@ -61,7 +61,7 @@ final class TopicLookup {
   /// Completes the lookups whose topics have become known, from whatever source.
   func metadataChanged() {
     guard !link.cache.nodes.isEmpty else { return }
-    for topic in waiting.keys.sorted() {
+    for topic in waiting.keys.filter({ link.cache.topics[$0] != nil }).sorted() {
       if let known = link.cache.topics[topic] { finish(topic, .success(known)) }
     }
   }

@@ -55,9 +55,9 @@ public final class Consumer: Sendable {
   /// Like `records`, but in batches as they arrive, for higher throughput.
   public func batches(_ starts: [TopicPartition: StartPosition], untilEnd: Bool = false) -> ConsumedBatches {
     source(untilEnd) { cluster in
-      for topic in Set(starts.keys.map(\.topic)).sorted() {
+      for (topic, partitions) in Dictionary(grouping: starts.keys, by: \.topic).sorted(by: { $0.key < $1.key }) {
         let known = try await cluster.resolve(topic)
-        for partition in starts.keys where partition.topic == topic { try Self.check(partition, known) }
+        for partition in partitions { try Self.check(partition, known) }
       }
       return starts.map { FetchPlan.Start(partition: $0.key, position: $0.value) }
     }

@@ -82,6 +82,8 @@ final class ProducerShared: Sendable {
     intake.withLock { $0.accumulator.limitBatches(of: topic, to: bytes) }
   }
 
+  func slots(of topic: String) -> [Slot] { intake.withLock { $0.accumulator.slots(of: topic) } }
+
   func forgetPartitions(of topic: String) { intake.withLock { $0.accumulator.forgetPartitions(of: topic) } }
 
   func sealOldBatches(now: Instant) { intake.withLock { $0.accumulator.sealOldBatches(now: now) } }

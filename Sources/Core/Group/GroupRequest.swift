@@ -33,6 +33,14 @@ public struct GroupTopics: Hashable, Sendable {
 
   /// The number of partitions of topic `id`; nil if there is no such topic.
   public func partitionCount(of id: TopicID) -> Int? { partitionCounts[id] }
+
+  /// The names whose topics have come, gone or grown.
+  func names(differingFrom other: GroupTopics) -> Set<TopicName> {
+    let differs = { (name: TopicName) in
+      self[name]?.id != other[name]?.id || self[name]?.partitionCount != other[name]?.partitionCount
+    }
+    return Set(byName.keys.filter(differs) + other.byName.keys.filter(differs))
+  }
 }
 
 /// A request to the owner of a group shard.

@@ -103,6 +103,9 @@ struct RecordAccumulator {
     topics[index].sticky.update(available: available.isEmpty ? all : available)
   }
 
+  /// The slots of the topic's partitions, in ascending order.
+  func slots(of topic: String) -> [Slot] { topicsByName[topic].map { topics[$0].slots } ?? [] }
+
   /// Takes no records for a deleted topic until its next `update`, which may bring another number of partitions.
   mutating func forgetPartitions(of name: String) {
     if let index = topicsByName[name] { topics[index].partitionCount = 0 }

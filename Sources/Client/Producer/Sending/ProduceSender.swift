@@ -191,7 +191,7 @@ final class ProduceSender {
   /// Handles new partitions and leaders of a topic.
   func updated(_ topic: MetadataCache.Topic) {
     shared.update(topic, available: link.cache.led(topic.name))
-    for slot in partitions.slots where partitions[slot]?.topic == topic.name {
+    for slot in shared.slots(of: topic.name) where partitions[slot] != nil {
       guard let leader = leader(of: slot) else { continue }
       giveUpSoon(scheduler.stranded(slot, besides: leader))
       if failure == nil { scheduler.leaderChanged(slot, to: leader) }

@@ -94,13 +94,15 @@ struct UniformAssignment {
   private func chainToLessLoaded() -> [Move]? {
     let least = load.min() ?? 0
     let heaviestFirst = load.indices.filter { load[$0] > least + 1 }.sorted { (load[$1], $0) < (load[$0], $1) }
-    for start in heaviestFirst {
-      if let chain = chain(from: start) { return chain }
+    // What a failed search has reached has no chain either: it is no more loaded, and reaches no further.
+    var searched: Set<Int> = []
+    for start in heaviestFirst where !searched.contains(start) {
+      if let chain = chain(from: start, failing: &searched) { return chain }
     }
     return nil
   }
 
-  private func chain(from start: Int) -> [Move]? {
+  private func chain(from start: Int, failing searched: inout Set<Int>) -> [Move]? {
     var cameBy: [Int: Move] = [:]
     var seenTopics: Set<Int> = []
     var queue = [start]
@@ -117,6 +119,7 @@ struct UniformAssignment {
         queue += reached
       }
     }
+    searched.formUnion(queue)
     return nil
   }
 

@@ -15,10 +15,12 @@ extension ActiveShard {
     supersede(key, by: token)
     renewSession(of: key)
     // A member that only moves on to the group's epoch, as all do after a rebalance, changes nothing for the others.
-    let isRevoking = table.groups[key.group]?.members[key.member]?.assignment.pendingRevocation.isEmpty == false
-    let concernsOthers = !records.isEmpty || isRevoking
+    let revoked = table.groups[key.group]?.members[key.member]?.assignment.pendingRevocation ?? []
+    let concernsAll = !records.isEmpty
     reconcile(key, owned: heartbeat.step == .join ? [] : heartbeat.owned)
-    if concernsOthers { settleHeld(heartbeat.group, except: key.member) }
+    if concernsAll || !revoked.isEmpty {
+      settleHeld(heartbeat.group, except: key.member) { concernsAll || !$0.target.isDisjoint(with: revoked) }
+    }
 
     let reply = standing(of: key)
     if heartbeat.wait > .zero, sessions[key]?.told == reply, reply.epoch.map({ heartbeat.step == .stay($0) }) == true {

@@ -141,12 +141,13 @@ extension ActiveShard {
   mutating func expireOffsets() {
     for id in table.groupIDs {
       guard let group = table.groups[id] else { continue }
-      for (place, committed) in group.offsets.sorted(by: { $0.key < $1.key }) {
+      let expired = group.offsets.filter { place, committed in
         let isNeeded = !group.members.isEmpty && topics.partitionCount(of: place.topic) != nil
         let since = max(
           committed.committedAt, group.members.isEmpty ? group.metadata.emptySince ?? Timestamp(0) : Timestamp(0))
-        if !isNeeded, hasExpired(since: since) { emit(.offsetRemoved(id, place)) }
+        return !isNeeded && hasExpired(since: since)
       }
+      for place in expired.keys.sorted() { emit(.offsetRemoved(id, place)) }
       guard group.members.isEmpty, table.groups[id]?.offsets.isEmpty == true else { continue }
       emit(.groupRemoved(id))
     }

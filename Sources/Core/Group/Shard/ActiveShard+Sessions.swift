@@ -70,9 +70,12 @@ extension ActiveShard {
   }
 
   /// Advances the members whose heartbeats are held, and answers those whose standing has changed.
-  mutating func settleHeld(_ id: GroupID, except member: MemberID? = nil) {
+  mutating func settleHeld(
+    _ id: GroupID, except member: MemberID? = nil, where isConcerned: (Member) -> Bool = { _ in true }
+  ) {
     guard !records.isEmpty else { return }
-    for other in table.groups[id]?.memberIDs ?? [] where other != member {
+    let others = table.groups[id]?.members.compactMap { $0 != member && isConcerned($1) ? $0 : nil } ?? []
+    for other in others.sorted() {
       let key = MemberKey(group: id, member: other)
       guard sessions[key]?.isHeld == true else { continue }
       reconcile(key, owned: nil)

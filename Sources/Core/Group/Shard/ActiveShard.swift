@@ -153,6 +153,7 @@ struct ActiveShard: Sendable {
     into effects: inout [GroupShard.Effect]
   ) {
     (instant, self.time) = (now, time)
+    let changed = topics.names(differingFrom: self.topics)
     self.topics = topics
     let gone = Set(deleted)
     commitNumbers.forget(topics: gone)
@@ -160,7 +161,10 @@ struct ActiveShard: Sendable {
       // Groups may have millions of offsets, and most changes delete no topic.
       let lost = gone.isEmpty ? [] : table.groups[id]?.offsets.keys.filter { gone.contains($0.topic) } ?? []
       for place in lost.sorted() { emit(.offsetRemoved(id, place)) }
-      rebalanceIfTopicsChanged(id)
+      let isConcerned = table.groups[id]?.members.values.contains {
+        $0.metadata.subscription.contains(where: changed.contains)
+      }
+      if isConcerned == true { rebalanceIfTopicsChanged(id) }
     }
     flush(into: &effects)
   }
