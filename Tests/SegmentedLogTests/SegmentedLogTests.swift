@@ -265,6 +265,17 @@ struct SegmentedLogTests {
     #expect(host.log.epochs.epoch(at: Offset(4)) == LeaderEpoch(2))
   }
 
+  @Test("a cut reads only the batches near it, even if timestamps do not rise")
+  func truncationBehindTheNewest() throws {
+    let host = try SimulatedHost(LogConfiguration(segmentBytesMax: 1 << 20, checkpointBytes: 8192))
+    for time: Int64 in [9] + Array(repeating: 0, count: 199) { try host.append(batch(1, bytes: 900, timestamp: time)) }
+    try host.perform()
+    // Reading the beginning would meet this.
+    host.disk.files[LogFile.records(SegmentID(.zero)).name]!.current[5500] ^= 1
+    let point = try host.log.cutLookUp(to: Offset(190)).perform(on: host.disk)
+    #expect(point.place.offset == Offset(190) && point.newest == host.log.newest)
+  }
+
   @Test("a follower's tail is cut at the batch that holds the offset", arguments: 0..<20)
   func truncation(seed: UInt64) throws {
     var random = Seeded(seed)

@@ -171,6 +171,9 @@ extension SegmentedLog {
 
   /// A search for the batch boundary at which to truncate the log so that it ends at or before `offset`.
   public func cutLookUp(to offset: Offset) -> CutLookUp {
-    CutLookUp(segment: extent(ofSegmentAt: segmentIndex(containing: offset)), offset: offset)
+    let index = segmentIndex(containing: offset)
+    let extent = extent(ofSegmentAt: index)
+    let survivor = segments[index].newest.flatMap { $0.offset < min(offset, extent.end.offset) ? $0 : nil }
+    return CutLookUp(segment: extent, offset: offset, survivor: survivor)
   }
 }

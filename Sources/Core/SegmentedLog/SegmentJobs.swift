@@ -7,18 +7,22 @@ public struct CutLookUp: Hashable, Sendable {
   public let segment: SegmentExtent
   /// The desired end of the log.
   public let offset: Offset
+  /// The segment's newest record, if it is before the cut.
+  let survivor: TimestampedOffset?
 
   /// Performs the search. Throws `damaged` if there is damage before the offset, as that must not be cut off.
   public func perform(on storage: some LogStorage) throws(LogFailure) -> CutPoint {
     var scanner = SegmentScanner(storage: storage, segment: segment.id, end: segment.end.position)
     var search = IndexSearch(storage: storage, segment: segment)
-    var newest = try search.witnessedEntry(among: search.timeEntriesCount(below: offset))
-    // Only batches from that time entry on can be newer than it.
-    var place = segment.start
-    if let known = newest, let start = try search.start(of: known, scanner: &scanner) {
-      place = start
-    } else {
-      newest = nil
+    var (place, newest) = (segment.start, survivor)
+    if survivor != nil {
+      // Where timestamps do not rise, the last time entry can be a whole segment back.
+      place = try search.start(for: offset - 1, scanner: &scanner)
+    } else if let known = try search.witnessedEntry(among: search.timeEntriesCount(below: offset)),
+      let start = try search.start(of: known, scanner: &scanner)
+    {
+      // Only batches from that time entry on can be newer than it.
+      (place, newest) = (start, known)
     }
     scanning: while true {
       switch try scanner.batch(at: place.position, expected: place.offset) {

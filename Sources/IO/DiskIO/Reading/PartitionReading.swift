@@ -272,7 +272,8 @@ extension PartitionLog {
         if found.isIndexWrong { self.mendIndexes(of: search.segment.id) }
         completion(.success(found.read.map { self.noted($0, from: found.file, isCold: found.isCold) }))
       // The segment may have been removed in the meantime, or replaced by a compacted one.
-      case (.failure, let self?) where layout != self.log.layout: self.lookAgain(search, completion: completion)
+      case (.failure, let self?) where layout != self.log.layout && !self.isClosing:
+        self.lookAgain(search, completion: completion)
       default: completion(result.map(\.read))
       }
     }
@@ -310,11 +311,15 @@ extension PartitionLog {
     atOrAfter timestamp: Timestamp, below limit: Offset, unless givenUp: Latch? = nil,
     completion: @escaping (Result<TimestampedOffset?, LogFailure>) -> Void
   ) {
-    guard let search = log.timeLookUp(timestamp, below: limit) else { return completion(.success(nil)) }
-    let (decompressor, layout) = (decompressor, log.layout)
-    lookInTurn(unless: givenUp) { (storage) throws(LogFailure) in
-      try search.perform(on: storage, decompressor: decompressor)
-    } completion: { [self] result in
+    guard let newest = log.newest, newest.timestamp >= timestamp else { return completion(.success(nil)) }
+    var layout = log.layout
+    inTurn(unless: givenUp) { [self, decompressor] finish in
+      // A search lists its segments, which takes too much memory to do for all that wait.
+      guard let search = log.timeLookUp(timestamp, below: limit) else { return finish(.success(nil)) }
+      layout = log.layout
+      look(
+        { (files) throws(LogFailure) in try search.perform(on: files, decompressor: decompressor) }, completion: finish)
+    } completion: { [self] (result: Result<TimestampedOffset?, LogFailure>) in
       guard case .failure = result, layout != log.layout else { return completion(result) }
       offset(atOrAfter: timestamp, below: limit, unless: givenUp, completion: completion)
     }
@@ -336,7 +341,9 @@ extension PartitionLog {
     // A segment that begins at the limit may not have files yet.
     guard !facts.contains(where: { $0.offsets.lowerBound == limit }) else { return find(earlier) }
     let (search, layout) = (log.cutLookUp(to: limit), log.layout)
-    lookInTurn(unless: givenUp, search.perform) { [self] result in
+    inTurn(unless: givenUp) { [self] in
+      look(search.perform, completion: $0)
+    } completion: { [self] (result: Result<CutPoint, LogFailure>) in
       switch result {
       case .success(let point): find([earlier, point.newest?.timestamp].compactMap(\.self).max())
       case .failure where layout != log.layout: self.newest(below: limit, unless: givenUp, completion: completion)
@@ -345,8 +352,8 @@ extension PartitionLog {
     }
   }
 
-  private func lookInTurn<Answer: Sendable>(
-    unless givenUp: Latch?, _ work: @escaping @Sendable (PartitionFiles) throws(LogFailure) -> Answer,
+  private func inTurn<Answer>(
+    unless givenUp: Latch?, _ search: @escaping (_ finish: @escaping (Result<Answer, LogFailure>) -> Void) -> Void,
     completion: @escaping (Result<Answer, LogFailure>) -> Void
   ) {
     threads.gathering.value.searches.add { [self] done in
@@ -354,7 +361,7 @@ extension PartitionLog {
         done()
         completion(result)
       }
-      if isClosing || givenUp?.isSet == true { finish(.failure(.closed)) } else { look(work, completion: finish) }
+      if isClosing || givenUp?.isSet == true { finish(.failure(.closed)) } else { search(finish) }
     }
   }
 
