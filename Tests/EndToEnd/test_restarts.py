@@ -301,3 +301,14 @@ def test_producers_that_begin_together_share_one_block_of_ids(cluster, topic):
 
     together = ids_after_a_restart(200)
     assert 0 < ids_after_a_restart(1)[0] - max(together) <= 1000
+
+
+def test_a_restart_during_a_topics_deletion_keeps_nothing_of_it(tmp_path):
+    folder = tmp_path / "cluster/broker-1/data"
+    with Cluster(tmp_path / "cluster") as cluster:
+        name = str(uuid.UUID(bytes=cluster.create_topic("doomed", 2000).topic_id))
+        until("all logs", lambda: len(list(folder.glob(f"{name}-*/manifest"))) == 2000, 60)
+        assert cluster.run("topics", "delete", "doomed", "--yes").returncode == 0
+        until("the first deletion", lambda: len(list(folder.glob(f"{name}-*"))) < 1990)
+        cluster.restart("broker-1")
+        until("the rest to go", lambda: not list(folder.glob(f"{name}-*")))

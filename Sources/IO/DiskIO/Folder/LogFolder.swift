@@ -122,8 +122,9 @@ public final class LogFolder: Sendable {
       guard try SystemCalls.size(folder) == nil else { continue }
       let since = try SystemCalls.modified(aside)
       asideSince.withLock { $0[folder] = since }
-      try rename(aside, to: folder)
+      try rename(aside, to: folder, syncs: false)
     }
+    if asideSince.withLock({ !$0.isEmpty }) { try SystemCalls.syncFolder(path) }
   }
 
   /// Keeps a copy that was put aside from ever being taken back, because a new log replaces it.
@@ -327,6 +328,18 @@ public final class LogFolder: Sendable {
     return results.withLock { $0.map { $0 ?? .failure(.closed) } }
   }
 
+  /// Marks replicas as deleted, all with one sync. A start removes what `delete` has not come to by then.
+  public func condemn(_ partitions: [TopicPartition]) throws(LogFailure) {
+    for partition in partitions {
+      let folder = path + "/" + partition.description
+      guard try SystemCalls.size(folder) != nil else { continue }
+      listed.remove(partition)
+      try cache.journals.forget(partition)
+      try rename(folder, to: folder + Self.deletedSuffix, syncs: false)
+    }
+    try SystemCalls.syncFolder(path)
+  }
+
   /// Deletes a replica's folder and any copies put aside. Once this returns, they stay deleted even after a power
   /// failure.
   public func delete(_ partition: TopicPartition) throws(LogFailure) {
@@ -362,7 +375,7 @@ public final class LogFolder: Sendable {
     try rename(folder, to: folder + suffix)
   }
 
-  private func rename(_ folder: String, to name: String) throws(LogFailure) {
+  private func rename(_ folder: String, to name: String, syncs: Bool = true) throws(LogFailure) {
     if try SystemCalls.size(name) != nil { try SystemCalls.removeFolder(name) }
     var result = Glibc.rename(folder, name)
     if result != 0, errno == ENOSPC {
@@ -371,7 +384,7 @@ public final class LogFolder: Sendable {
       result = Glibc.rename(folder, name)
     }
     guard result == 0 else { throw SystemCalls.failure("renaming", folder) }
-    try SystemCalls.syncFolder(path)
+    if syncs { try SystemCalls.syncFolder(path) }
   }
 }
 

@@ -31,6 +31,8 @@ final class FolderKeeper {
   private let deletions = Turns(atOnce: workersCount / 2)
   private var unopened: ArraySlice<(partition: TopicPartition, configuration: LogConfiguration)> = []
   private var openingCount = 0
+  private var unmarked: [(place: TopicPartition, completion: (Result<Void, LogFailure>) -> Void)] = []
+  private var isMarking = false
   private var isTidying = false
   private var isClosed = false
   private var timers: [LoopTimer] = []
@@ -47,6 +49,8 @@ final class FolderKeeper {
     checkDisk()
     timers = [
       loop.schedule(every: Self.check) { [weak self] in self?.checkDisk() },
+      // What the start has taken back is aside again by then.
+      loop.schedule(after: .seconds(60)) { [weak self] in self?.removeOldAside() },
       loop.schedule(every: Self.asideCheck) { [weak self] in self?.removeOldAside() },
     ]
   }
@@ -71,13 +75,36 @@ final class FolderKeeper {
     }
   }
 
-  /// Deletes a replica's folder, in its turn.
+  /// Deletes a replica's folder. It is marked at once, so that a restart does not take it for an unknown replica.
   func delete(_ place: TopicPartition, completion: @escaping (Result<Void, LogFailure>) -> Void) {
+    unmarked.append((place, completion))
+    markNext()
+  }
+
+  private func markNext() {
+    guard !isMarking, !unmarked.isEmpty else { return }
+    let (next, places) = (unmarked, unmarked.map(\.place))
+    (unmarked, isMarking) = ([], true)
+    run { folder throws(LogFailure) in
+      try folder.condemn(places)
+    } completion: { [self] _ in
+      isMarking = false
+      // If marking has failed, deleting tells why.
+      for (place, completion) in next {
+        remove({ folder throws(LogFailure) in try folder.delete(place) }, completion: completion)
+      }
+      markNext()
+    }
+  }
+
+  /// Runs `work`, which removes a replica, in its turn.
+  func remove(
+    _ work: @escaping @Sendable (LogFolder) throws(LogFailure) -> Void,
+    completion: @escaping (Result<Void, LogFailure>) -> Void
+  ) {
     deletions.add { [self] done in
       guard !isClosed else { return done() }
-      run { folder throws(LogFailure) in
-        try folder.delete(place)
-      } completion: { outcome in
+      run(work) { outcome in
         done()
         completion(outcome)
       }
