@@ -72,8 +72,8 @@ def test_the_page_names_every_library_that_the_programs_need(machines):
     owners = {owner_of(path) for path in linked if os.path.basename(path) in needed and "/swift/" not in path}
     # These are installed on every Debian.
     assert owners - {"libc6", "libgcc-s1"} <= listed
-    # Swift's runtime needs the C++ runtime, which does not show up as long as the toolchain provides it.
-    assert listed - owners <= {"libstdc++6"}
+    # Swift's runtime needs the C++ runtime, which does not show up as long as the toolchain provides it. The units use kill.
+    assert listed - owners <= {"libstdc++6", owner_of("/bin/kill")}
 
 
 def owner_of(path):

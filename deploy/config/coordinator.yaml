@@ -18,7 +18,8 @@ node:
 
 # Where clients and other nodes connect. `bind` is the numeric address to listen on; `advertised` is the address given
 # to others, which they must be able to reach. With several listeners, such as one for a private and one for a public
-# network, callers are given the addresses that nodes advertise under the `name` of the listener they use.
+# network, callers are given the addresses that nodes advertise under the `name` of the listener they use. Nodes reach each other
+# through the first.
 listeners:
   - name: main
     bind: 0.0.0.0:9190

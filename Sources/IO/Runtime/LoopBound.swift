@@ -1,3 +1,4 @@
+internal import CUV
 internal import Glibc
 internal import Synchronization
 
@@ -69,8 +70,8 @@ private final class Answer<R: Sendable>: Sendable {
 
 /// A process's event loops.
 public final class EventLoopGroup: Sendable {
-  /// The number of cores.
-  public static var coreCount: Int { max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))) }
+  /// The number of cores that this process may run on.
+  public static var coreCount: Int { Int(uv_available_parallelism()) }
 
   /// The number of loops for a service with this many cores: one for every two, because each loop has threads that write
   /// and sync for it. More loops make smaller groups for each sync, and hand more requests to each other.

@@ -37,14 +37,14 @@ public final class BrokerNode: NodeService {
     needsCoordinators: true, services: [NewswireV1.Broker.serviceName, NewswireV1.Metadata.serviceName],
     internalServices: [
       ProcessCalls.serviceName: [.coordinator], NewswireInternalV1.Replication.serviceName: [.broker],
-    ]
+    ], check: Keys.check
   ) { try BrokerNode($0) }
 
   private enum Keys {
     static let folders = ConfigurationList(
       "data.folders", .path, default: ["/var/lib/newswire/broker"],
-      meaning: "The folders for logs, ideally one per disk. Created if missing; only one process at a time can use "
-        + "them. A folder keeps its identity wherever it is mounted.")
+      meaning: "The folders for logs, ideally one per disk. Created if their parent exists; only one process at a time "
+        + "can use them. A folder keeps its identity wherever it is mounted.")
     static let retention = ConfigurationKey(
       "retention.check-interval", .duration(.seconds(1) ... .seconds(86_400)), default: "5m",
       meaning:
@@ -92,6 +92,12 @@ public final class BrokerNode: NodeService {
       folders, retention, producers, compactionInterval, compactionRate, compactionMemory, catchUp, scrubBytes,
       scrubInterval, callBytes,
     ]
+
+    static func check(_ configuration: Configuration) throws(ConfigurationError) {
+      let paths = configuration[folders]
+      guard Set(paths).count < paths.count else { return }
+      throw configuration.complaint(about: folders, "a folder is named twice")
+    }
   }
 
   private init(_ environment: NodeEnvironment) throws {
@@ -107,11 +113,12 @@ public final class BrokerNode: NodeService {
     BrokerMetrics.observe(folders, health, in: environment.metrics)
     let replication = ReplicationSettings(
       tls: environment.clientTLS,
-      catchUp: CatchUpQuota(bytesPerSecond: environment.configuration.value(Keys.catchUp)))
+      catchUp: SharedQuota(bytesPerSecond: environment.configuration.value(Keys.catchUp)))
+    let scrubBytes = environment.configuration.value(Keys.scrubBytes)
     lanes = BrokerLanes(
       environment.loops, broker: id, coordinators: coordinators, replication: replication,
       scrub: ScrubSettings(
-        bytesPerSecond: environment.configuration.value(Keys.scrubBytes) / environment.loops.loops.count,
+        quota: scrubBytes > 0 ? SharedQuota(bytesPerSecond: scrubBytes) : nil,
         interval: environment.configuration.value(Keys.scrubInterval)),
       health: health,
       metrics: metrics,
@@ -246,6 +253,12 @@ public final class BrokerNode: NodeService {
     for _ in 0..<150 where progress.end < image.endOffset { try? await Task.sleep(for: .milliseconds(2)) }
   }
 
+  /// Closing a log that has just been written to takes over a millisecond.
+  public var closeMax: Duration {
+    .seconds(10) + .milliseconds(5)
+      * environment.view.image.partitions(on: BrokerID(environment.name.number ?? 0)).count
+  }
+
   /// Closes the logs, then the disks and channels.
   public func stop() async {
     await end(running.withLock { $0.tasks })
@@ -258,7 +271,10 @@ public final class BrokerNode: NodeService {
     if closed.allSatisfy(\.self), health.unsyncedLogs.isEmpty {
       for folder in folders.all where health.failure(of: folder.id) == nil { try? folder.closedAll() }
     }
-    for folder in folders.all { folder.release() }
+    for folder in folders.all {
+      if health.failure(of: folder.id) == nil, folder.hasUnnotedRemovals { try? folder.noteRemoved() }
+      folder.release()
+    }
     channels.close()
     coordinators.close()
   }

@@ -37,7 +37,7 @@ public final class CoordinatorNode: NodeService {
   private enum Keys {
     static let data = ConfigurationKey(
       "data.folder", .path, default: "/var/lib/newswire/coordinator",
-      meaning: "The folder for the metadata log. Created if missing; only one process at a time can use it.")
+      meaning: "The folder for the metadata log. Created if its parent exists; only one process at a time can use it.")
     static let lease = ConfigurationKey(
       "brokers.lease", .duration(.milliseconds(500) ... .seconds(60)), default: "5s",
       meaning:

@@ -23,12 +23,13 @@ public struct ByteQuota: Hashable, Sendable {
     return usedUntil < now
   }
 
-  mutating func take(_ bytes: Int) {
+  /// Takes `bytes`, even if that overdraws the quota.
+  public mutating func take(_ bytes: Int) {
     usedUntil = usedUntil + .nanoseconds(Int64(Double(bytes) / bytesPerSecond * 1e9))
   }
 
   mutating func giveBack(_ bytes: Int) { take(-bytes) }
 
   /// When bytes may be taken again.
-  var opensAt: Instant { usedUntil + .nanoseconds(1) }
+  public var opensAt: Instant { usedUntil + .nanoseconds(1) }
 }

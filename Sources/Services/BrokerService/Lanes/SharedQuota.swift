@@ -2,9 +2,9 @@ internal import Model
 internal import Partition
 internal import Synchronization
 
-/// The quota for replicas that are catching up, shared by all loops of the broker: even a single partition, which
+/// A quota that is shared by all loops of the broker: even a single partition, which
 /// belongs to one loop, may use all of it.
-final class CatchUpQuota: Sendable {
+final class SharedQuota: Sendable {
   private let bytesPerSecond: Int
   private let usedUntil = Atomic<Int64>(.min)
 

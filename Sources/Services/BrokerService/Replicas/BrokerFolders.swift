@@ -44,8 +44,8 @@ struct BrokerFolders: Sendable {
 
   private static func isOfDisk(_ failure: LogFailure) -> Bool {
     switch failure {
-    // The empty mount point of a disk that is not mounted may belong to root.
-    case .disk(_, _, let code, _): code == EACCES || failure.isOfDevice
+    // The empty mount point of a disk that is not mounted may belong to root, or lack the folder's parent.
+    case .disk(_, _, let code, _): code == EACCES || code == ENOENT || failure.isOfDevice
     case .diskFull: true
     default: false
     }

@@ -1,13 +1,14 @@
 internal import DiskIO
 internal import Model
 internal import Observability
+internal import Partition
 internal import Runtime
 internal import SegmentedLog
 
 /// Settings for scrubbing: reading logs to find corrupt data.
 struct ScrubSettings: Sendable {
-  /// The maximum rate of one lane; 0 disables scrubbing.
-  let bytesPerSecond: Int
+  /// The rate of all lanes together; nil disables scrubbing.
+  let quota: SharedQuota?
   /// The time between two passes over a replica.
   let interval: Duration
 }
@@ -61,7 +62,7 @@ final class Scrubber {
 
   /// Starts scrubbing, unless it is disabled.
   func start() {
-    guard settings.bytesPerSecond > 0 else { return }
+    guard settings.quota != nil else { return }
     goOn(after: idlePause)
   }
 
@@ -178,8 +179,13 @@ final class Scrubber {
   private func pause(afterReading bytes: Int) -> Duration {
     let isQuiet = lane.writtenBytes == writtenBytes
     writtenBytes = lane.writtenBytes
-    let pause = Duration.nanoseconds(Int64(bytes) * 1_000_000_000 / Int64(settings.bytesPerSecond))
-    return isQuiet ? pause : pause * Self.patience
+    let now = lane.loop.now
+    var pause = Duration.zero
+    settings.quota?.use(at: now) { quota in
+      quota.take(isQuiet ? bytes : bytes * Self.patience)
+      pause = max(quota.opensAt - now, .zero)
+    }
+    return pause
   }
 
   private func took(_ bytes: Int, _ outcome: SegmentCheck.Outcome, _ place: TopicPartition) {

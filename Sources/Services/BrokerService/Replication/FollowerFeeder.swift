@@ -31,7 +31,7 @@ final class FollowerFeeder {
   /// Newer streams have higher numbers.
   let number: Int
   private let lane: BrokerLane
-  private let quota: CatchUpQuota
+  private let quota: SharedQuota
   private var feed = FollowerFeed()
   private var fed = PartitionMap<Fed>()
   /// The questions that have not been answered yet.
@@ -43,7 +43,7 @@ final class FollowerFeeder {
   /// True while it waits for its turn.
   var isDue = false
 
-  init(_ outlet: FollowerOutlet, number: Int, on lane: BrokerLane, _ quota: CatchUpQuota) {
+  init(_ outlet: FollowerOutlet, number: Int, on lane: BrokerLane, _ quota: SharedQuota) {
     self.outlet = outlet
     self.number = number
     self.lane = lane

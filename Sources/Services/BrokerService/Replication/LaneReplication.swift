@@ -10,7 +10,7 @@ struct ReplicationSettings: Sendable {
   /// The certificate used for connections to other brokers.
   let tls: TLSContext
   /// Limits what is sent to followers that are catching up.
-  let catchUp: CatchUpQuota
+  let catchUp: SharedQuota
 }
 
 /// Connects the replicas of one lane with their leaders and followers on other brokers. Belongs to the lane's loop.

@@ -82,4 +82,11 @@ public protocol NodeService: Sendable {
   func leave() async
   /// Stops the service. No more calls come in.
   func stop() async
+  /// How long `stop` may take before the process gives up on it, as a disk may hang.
+  var closeMax: Duration { get }
+}
+
+extension NodeService {
+  /// Enough for a few files.
+  public var closeMax: Duration { .seconds(10) }
 }

@@ -69,6 +69,7 @@ public struct NodeProcess: Sendable {
       throw configuration.complaint(about: NodeKeys.clusterName, error.reason)
     }
     _ = try NodeKeys.listeners(configuration, listenersKey)
+    _ = try NodeKeys.address(configuration.value(metricsKey), of: metricsKey, in: configuration)
     try kind.check(configuration)
   }
 

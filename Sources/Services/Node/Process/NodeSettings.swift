@@ -1,5 +1,6 @@
 public import Configuration
 internal import Model
+internal import Runtime
 
 /// The configuration keys common to all services.
 public enum NodeKeys {
@@ -50,7 +51,8 @@ public enum NodeKeys {
   /// The number of event loops.
   public static let loops = ConfigurationKey(
     "loops", .integer(0...256), default: "0",
-    meaning: "The number of event loops, each with its own thread. 0: one for every two cores.")
+    meaning: "The number of event loops, each with its own thread. 0: one for every two cores that the process may "
+      + "run on. A container's CPU quota does not count.")
 
   /// The address that serves metrics.
   public static func metricsAddress(port: Int) -> ConfigurationKey<Endpoint> {
@@ -97,7 +99,8 @@ public enum NodeKeys {
     ConfigurationRecords(
       "listeners", fields: [name, bind, advertised],
       default: [["name": "main", "bind": "0.0.0.0:\(port)"]],
-      meaning: "Where the service listens. A second listener can give another network its own addresses.")
+      meaning: "Where the service listens. A second listener can give another network its own addresses. Nodes reach "
+        + "each other through the first.")
   }
 
   /// Throws unless a heartbeat can be missed: two of them must fit into the silence that counts as the sender's end.
@@ -117,7 +120,16 @@ public enum NodeKeys {
       cluster: configuration.value(clusterName), role: role, number: Int32(configuration.value(id)))
   }
 
-  /// The configured listeners. Throws if two have the same name.
+  /// The address to listen on for `endpoint`, a value of `key`. Throws unless it is numeric.
+  static func address(
+    _ endpoint: Endpoint, of key: any ConfigurationSetting, in configuration: Configuration
+  ) throws(ConfigurationError) -> SocketAddress {
+    do { return try SocketAddress(host: endpoint.host, port: endpoint.port) } catch {
+      throw configuration.complaint(about: key, "cannot listen on \"\(endpoint.host)\": a numeric address is needed")
+    }
+  }
+
+  /// The configured listeners. Throws if two have the same name, or one cannot be bound.
   static func listeners(
     _ configuration: Configuration, _ key: ConfigurationRecords
   ) throws(ConfigurationError) -> [ListenerSettings] {
@@ -127,19 +139,19 @@ public enum NodeKeys {
       guard !listeners.contains(where: { $0.name == listenerName }) else {
         throw configuration.complaint(about: key, "two listeners are named \"\(listenerName)\"")
       }
-      listeners.append(
-        ListenerSettings(name: listenerName, bind: record.value(bind), advertised: record[advertised]))
+      let address = try address(record.value(bind), of: key, in: configuration)
+      listeners.append(ListenerSettings(name: listenerName, bind: address, advertised: record[advertised]))
     }
     return listeners
   }
 }
 
 /// A listener: the address it binds to, and the one it advertises.
-public struct ListenerSettings: Hashable, Sendable {
+struct ListenerSettings: Hashable, Sendable {
   /// The listener's name. Callers are told the addresses that nodes advertise under the name of the listener they use.
-  public let name: String
+  let name: String
   /// The numeric address to listen on.
-  public let bind: Endpoint
+  let bind: SocketAddress
   /// The address to advertise, if it differs from the bound one.
-  public let advertised: Endpoint?
+  let advertised: Endpoint?
 }

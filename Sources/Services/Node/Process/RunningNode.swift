@@ -11,7 +11,7 @@ internal import Transport
 /// A running node, from opening its first file to closing its last.
 struct RunningNode: Sendable {
   enum Wish: Sendable {
-    case stop(String)
+    case stop
     case reloadCertificates
     case giveUp(String)
   }
@@ -20,8 +20,6 @@ struct RunningNode: Sendable {
   private static let lastWords = Duration.seconds(1)
   /// Warn, once a day, when the certificate has less than this long to live.
   private static let renewalTime = Duration.seconds(30 * 86_400)
-  /// How long the service may take to close its files.
-  private static let closeMax = Duration.seconds(10)
   /// The time for handing over to other nodes, however short the grace for running calls is.
   private static let leaveMin = Duration.seconds(3)
 
@@ -55,7 +53,7 @@ struct RunningNode: Sendable {
       metrics: Metrics(), health: HealthService(services: kind.services), view: MetadataView(),
       fail: { wish.yield(.giveUp("\($0)")) })
 
-    await Self.heedSignals(on: loops.loops[0], wish)
+    await Self.heedSignals(on: loops.loops[0], wish, logger)
     let figures = NodeMetrics(environment)
     service = try await kind.make(environment)
     let metadataCalls = MetadataCalls(view: environment.view)
@@ -66,14 +64,14 @@ struct RunningNode: Sendable {
         group: loops, tls: serverTLS, options: Self.options(configuration, name),
         router: Self.router(environment, kind, service, metadataCalls, listener.name, figures),
         report: Self.report(logger, figures))
-      let bound = try await server.listen(SocketAddress(host: listener.bind.host, port: listener.bind.port))
+      let bound = try await server.listen(listener.bind)
       servers.append(server)
       advertised.append(Self.advertised(listener, bound))
       logger.info(
         "listening", ["listener": "\(listener.name)", "address": "\(bound)", "aes_gcm": "\(TLSContext.cipherLibrary)"])
     }
     self.servers = servers
-    let metrics = configuration.value(metricsKey)
+    let metrics = try NodeKeys.address(configuration.value(metricsKey), of: metricsKey, in: configuration)
     metricsServer = try MetricsServer(
       host: metrics.host, port: metrics.port, metrics: environment.metrics,
       ailments: { [environment] in
@@ -87,10 +85,14 @@ struct RunningNode: Sendable {
   }
 
   /// Returns once the handlers are in place, so that no signal ends a process that has opened its files.
-  private static func heedSignals(on loop: EventLoop, _ wish: AsyncStream<Wish>.Continuation) async {
+  private static func heedSignals(on loop: EventLoop, _ wish: AsyncStream<Wish>.Continuation, _ logger: Logger) async {
     await withTaskExecutorPreference(loop) {
       for (number, name) in [(SIGTERM, "SIGTERM"), (SIGINT, "SIGINT")] {
-        loop.onSignal(number) { wish.yield(.stop(name)) }
+        loop.onSignal(number) {
+          // A node that is starting finishes that first.
+          logger.info("stopping", ["signal": "\(name)"])
+          wish.yield(.stop)
+        }
       }
       loop.onSignal(SIGHUP) { wish.yield(.reloadCertificates) }
     }
@@ -112,7 +114,7 @@ struct RunningNode: Sendable {
   }
 
   /// Does the same as `SIGTERM`.
-  func askToStop() { wish.yield(.stop("asked to")) }
+  func askToStop() { wish.yield(.stop) }
 
   /// Waits for a signal or a failure, shuts down in order, and returns the exit status.
   func untilStopped() async -> Int32 {
@@ -121,8 +123,7 @@ struct RunningNode: Sendable {
     for await wish in wishes {
       switch wish {
       case .reloadCertificates: reloadCertificates()
-      case .stop(let signal):
-        logger.info("stopping", ["signal": "\(signal)"])
+      case .stop:
         await stop()
         return 0
       case .giveUp(let cause):
@@ -146,7 +147,8 @@ struct RunningNode: Sendable {
     environment.health.shutDown()
     for server in servers { server.stopListening() }
     let grace = environment.configuration.value(NodeKeys.shutdownGrace)
-    ServiceManager.extendTimeout(by: max(grace, Self.leaveMin) + Self.lastWords + Self.closeMax + .seconds(5))
+    let closeMax = service.closeMax
+    ServiceManager.extendTimeout(by: max(grace, Self.leaveMin) + Self.lastWords + closeMax + .seconds(5))
     let began = monotonicNow()
     await part("leave", until: began + max(grace, Self.leaveMin)) { await service.leave() }
     environment.view.endWaiting()
@@ -157,7 +159,7 @@ struct RunningNode: Sendable {
       }
     }
     // A loop that waits for a hanging disk would never end.
-    if await part("close", until: monotonicNow() + Self.closeMax, { await service.stop() }) { environment.loops.stop() }
+    if await part("close", until: monotonicNow() + closeMax, { await service.stop() }) { environment.loops.stop() }
     environment.logger.info("stopped", [:])
   }
 
