@@ -121,6 +121,15 @@ def test_what_it_says_to_type_works_also_after_a_second_start(dev):
     assert second.interrupt() == 0
 
 
+def test_a_signal_that_comes_twice_at_once_stops_it_in_order(dev):
+    """`timeout` signals both the process and its group."""
+    run = dev().until_ready()
+    run.process.send_signal(signal.SIGTERM)
+    assert run.interrupt() == 0
+    assert all("stopped" in log.read_text() for log in run.data.glob("run/*.log"))
+    assert not (run.data / "client.env").exists()
+
+
 def test_authorities_are_kept_if_a_key_has_been_put_away(dev):
     first = dev().until_ready()
     assert first.interrupt() == 0

@@ -42,9 +42,7 @@ public struct CertificateFolder: Sendable {
   public func makeAuthorities(
     cluster: String, validity: Duration = .seconds(3650 * 86_400), overwriting: Bool = false
   ) throws(CertificateError) {
-    guard mkdir(path, 0o755) == 0 || errno == EEXIST else {
-      throw CertificateError("cannot create the folder \(path): \(String(cString: strerror(errno)))")
-    }
+    try create()
     if !overwriting {
       for kind in AuthorityKind.allCases { try refuseToReplace(files(of: kind)) }
     }
@@ -72,8 +70,15 @@ public struct CertificateFolder: Sendable {
     let files = (output ?? self).files(of: request)
     if !overwriting { try refuseToReplace(files) }
     let issued = try authority(AuthorityKind(for: request.name.role)).issue(request)
+    try output?.create()
     try write(issued, to: files, overwriting: overwriting)
     return files
+  }
+
+  private func create() throws(CertificateError) {
+    guard mkdir(path, 0o755) == 0 || errno == EEXIST else {
+      throw CertificateError("cannot create the folder \(path): \(String(cString: strerror(errno)))")
+    }
   }
 
   private func refuseToReplace(_ files: Files) throws(CertificateError) {

@@ -49,6 +49,7 @@ enum ClusterCommands {
     for node in nodes {
       guard node.state != .fenced else {
         folders.add("\(node.id)", absent, absent, absent, absent, absent, "fenced")
+        values.append(json(node, nil))
         continue
       }
       do {
@@ -62,6 +63,7 @@ enum ClusterCommands {
         values.append(json(node, held))
       } catch let error as NewswireError {
         folders.add("\(node.id)", absent, absent, absent, absent, absent, "does not answer")
+        values.append(json(node, nil))
         failures.append("broker \(node.id): \(error)")
       }
     }
@@ -91,14 +93,14 @@ enum ClusterCommands {
     ]
   }
 
-  private static func json(_ node: NodeDescription, _ held: BrokerLogs) -> JSON {
-    let folders = held.folders.map { folder -> JSON in
+  private static func json(_ node: NodeDescription, _ held: BrokerLogs?) -> JSON {
+    let folders = held?.folders.map { folder -> JSON in
       [
         "path": .string(folder.path), "total_bytes": JSON(folder.totalBytes), "free_bytes": JSON(folder.freeBytes),
         "error": JSON(folder.error?.description),
       ]
     }
-    let logs = held.logs.map { log -> JSON in
+    let logs = held?.logs.map { log -> JSON in
       [
         "topic": .string(log.partition.topic), "partition": JSON(log.partition.partition),
         "leader": .bool(log.isLeader), "leader_epoch": JSON(log.leaderEpoch), "size_bytes": JSON(log.sizeBytes),
@@ -108,6 +110,7 @@ enum ClusterCommands {
       ]
     }
     return .object(
-      members(node) + [.init(name: "folders", value: .array(folders)), .init(name: "logs", value: .array(logs))])
+      members(node)
+        + [("folders", folders), ("logs", logs)].map { .init(name: $0, value: $1.map(JSON.array) ?? .null) })
   }
 }

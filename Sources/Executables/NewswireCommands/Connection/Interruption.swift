@@ -10,7 +10,7 @@ final class Interruption: Sendable {
   static let status: Int32 = 130
 
   /// A second signal within this time is ignored: `timeout` and shells signal both the process and its group.
-  private static let patience = Duration.milliseconds(300)
+  static let patience = Duration.milliseconds(300)
   /// How long a command may take to end after SIGTERM.
   private static let endMax = Duration.seconds(5)
 

@@ -39,14 +39,22 @@ struct DevRun: Sendable {
     self.supervisor = supervisor
     readiness = try Readiness(folder, loop: loop)
     loop.execute {
-      var signals = 0
-      for number in [SIGINT, SIGTERM, SIGHUP] {
+      var first: Instant?
+      for number in [SIGINT, SIGTERM] + (Self.ignoresHangUp ? [] : [SIGHUP]) {
         loop.onSignal(number) {
-          signals += 1
-          if signals == 1 { wish.yield(.stop) } else { Task { await supervisor.kill() } }
+          if let first, monotonicNow() - first >= Interruption.patience { Task { await supervisor.kill() } }
+          first = first ?? monotonicNow()
+          wish.yield(.stop)
         }
       }
     }
+  }
+
+  /// True under `nohup`.
+  private static var ignoresHangUp: Bool {
+    var action = sigaction()
+    sigaction(SIGHUP, nil, &action)
+    return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
   }
 
   /// Runs the cluster until a signal arrives or no node is left, and returns the exit status.
@@ -55,6 +63,7 @@ struct DevRun: Sendable {
     StandardStreams.say("Starting \(plan.nodes.map(\.name).joined(separator: ", ")) in \(folder.path)")
     let watching = Task { await watch() }
     let status = await followWishes(since: began)
+    folder.removeClientEnvironment()
     forwarding.cancel()
     // Its calls must end before their loop does.
     watching.cancel()

@@ -81,7 +81,7 @@ final class LineReader {
     let count = read(descriptor, buffer.baseAddress! + held.upperBound, buffer.count - held.upperBound)
     if count < 0, errno == EINTR || errno == EAGAIN { return }
     guard count >= 0 else { throw CommandError.system("cannot read the input") }
-    if count == 0 { isAtEnd = true }
+    if count == 0 { (isAtEnd, isInterrupted) = (true, !held.isEmpty && isInterruptedSoon()) }
     held = held.lowerBound..<held.upperBound + count
   }
 
@@ -90,6 +90,14 @@ final class LineReader {
     larger.copyMemory(from: UnsafeRawBufferPointer(rebasing: buffer[held]))
     buffer.deallocate()
     buffer = larger
+  }
+
+  /// Ctrl-C also ends the program that writes to the pipe, in the middle of a line. That can be noticed first.
+  private func isInterruptedSoon() -> Bool {
+    guard let interruption, lseek(descriptor, 0, SEEK_CUR) < 0 else { return false }
+    var wanted = pollfd(fd: interruption, events: Int16(POLLIN), revents: 0)
+    while poll(&wanted, 1, 50) < 0, errno == EINTR {}
+    return wanted.revents != 0
   }
 
   /// Waits for input; false if reading was interrupted.
