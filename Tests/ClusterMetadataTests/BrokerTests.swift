@@ -91,6 +91,17 @@ struct BrokerTests {
     #expect(cluster.refusal(.brokerHeartbeat(old))?.reason == .fencedBrokerEpoch)
   }
 
+  @Test("a clone at another address does not displace a live broker")
+  func clone() throws {
+    var cluster = try Cluster(brokers: 1)
+    let same = Cluster.registration(broker: 1, incarnation: 2)
+    let clone = BrokerRegistration(
+      id: same.id, epoch: same.epoch, incarnation: same.incarnation,
+      listeners: [ListenerAddress(name: "main", host: "clone", port: 9191)], rack: nil, folders: same.folders,
+      version: same.version)
+    #expect(cluster.refusal(.registerBroker(RegisterBroker(registration: clone, clusterID: nil)))?.reason == .idInUse)
+  }
+
   @Test("a new broker epoch bumps the leader epoch of every partition that the broker leads")
   func leaderEpochs() throws {
     var cluster = try Cluster(brokers: 1)
@@ -108,8 +119,8 @@ struct BrokerTests {
   func leaseExpiry() throws {
     var cluster = try Cluster(brokers: 1)
     try cluster.create("orders")
-    #expect(cluster.metadata.nextDeadline == cluster.now + .seconds(5))
     try cluster.pass(.milliseconds(4999))
+    #expect(cluster.metadata.nextDeadline == cluster.now + .milliseconds(1))
     #expect(cluster.image.broker(BrokerID(1))?.availability == .active)
     try cluster.pass(.milliseconds(1))
     #expect(cluster.image.broker(BrokerID(1))?.availability == .fenced)

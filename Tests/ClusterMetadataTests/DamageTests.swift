@@ -44,6 +44,21 @@ struct DamageTests {
     #expect(try state(cluster).eligibleLeaders.isEmpty)
   }
 
+  @Test("damage that is reported again changes nothing")
+  func reportedAgain() throws {
+    var cluster = try threeReplicas()
+    let damaged = [try cluster.place("orders", 0): FoundDamage(end: .nothing, leaderEpoch: .zero)]
+    let heartbeats = cluster.image.brokers.map {
+      BrokerHeartbeat(id: $0.id, epoch: $0.epoch, appliedEndOffset: cluster.image.endOffset, damaged: damaged)
+    }
+    try cluster.pass(.seconds(5))
+    for heartbeat in heartbeats { try cluster.ask(.brokerHeartbeat(heartbeat)) }
+    #expect(try state(cluster).damaged.count == 3)
+    let before = cluster.log.count
+    for heartbeat in heartbeats { try cluster.ask(.brokerHeartbeat(heartbeat)) }
+    #expect(cluster.log.count == before)
+  }
+
   @Test("a disk that has not seen the last registration is an older copy: nothing on it counts")
   func olderCopy() throws {
     var cluster = try threeReplicas()
@@ -61,6 +76,9 @@ struct DamageTests {
     // A broker that was killed before it could store its new epoch has still listed itself.
     try restart(2, epoch: BrokerEpoch(-1), [1, 2])
     #expect(try state(cluster).leader == BrokerID(1))
+    // The original may still be running.
+    #expect(throws: Refusal.self) { try restart(3, epoch: first, [1, 3]) }
+    try cluster.pass(.seconds(5))
     try restart(3, epoch: first, [1, 3])
     #expect(try state(cluster).leader == nil)
     try cluster.start(broker: 2, incarnation: 2)

@@ -120,15 +120,13 @@ struct DoorwayTests {
   func fencingGivenUp() throws {
     var cluster = try Cluster(brokers: 1)
     cluster.commitsAtOnce = false
-    cluster.now = try #require(cluster.metadata.nextDeadline)
-    cluster.handle(.timeElapsed)
+    try cluster.pass(.seconds(5))
     #expect(!cluster.uncommitted.isEmpty)
     cluster.uncommitted = []
     cluster.handle(.recordsGivenUp(Refusal(.diskFull, "no room"), from: cluster.image.endOffset))
     #expect(cluster.image.broker(BrokerID(1))?.availability == .active)
     cluster.commitsAtOnce = true
-    cluster.now = try #require(cluster.metadata.nextDeadline)
-    cluster.handle(.timeElapsed)
+    try cluster.pass(.seconds(5))
     #expect(cluster.image.broker(BrokerID(1))?.availability == .fenced)
   }
 

@@ -54,9 +54,9 @@ struct GroupShardTests {
   func leaseExpiry() throws {
     var cluster = try withShards(groupCoordinators: 2)
     let epoch = try #require(cluster.image.groupCoordinator(GroupCoordinatorID(1))).epoch
-    cluster.now = cluster.now + .seconds(5)
+    try cluster.pass(.seconds(4))
     try cluster.ask(.groupCoordinatorHeartbeat(.init(id: GroupCoordinatorID(1), epoch: epoch)))
-    cluster.handle(.timeElapsed)
+    try cluster.pass(.seconds(1))
     #expect(counts(cluster) == [1: 50])
     try cluster.pass(.seconds(5))
     #expect(counts(cluster) == [:])

@@ -128,10 +128,10 @@ struct TopicTests {
     #expect(results.map(\.refusal?.reason) == [.invalidConfiguration])
   }
 
-  @Test("after a pause of the coordinator itself, nodes have time to be heard")
-  func resumed() throws {
+  @Test("after a pause of the coordinator itself, nodes have time to be heard", arguments: [5000, 5400, 60_000])
+  func resumed(milliseconds: Int) throws {
     var cluster = try Cluster(brokers: 2)
-    cluster.now = cluster.now + .seconds(60)
+    cluster.now = cluster.now + .milliseconds(milliseconds)
     cluster.handle(.timeElapsed)
     #expect(cluster.image.brokers.allSatisfy { $0.availability == .active })
     try cluster.pass(.seconds(6), alive: [1])

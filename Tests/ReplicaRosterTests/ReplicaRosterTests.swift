@@ -97,6 +97,7 @@ struct ReplicaRosterTests {
     var host = Host(copiesIn: first)
     #expect(try host.assign(first, registration: 4) == [])
     #expect(try host.assign(first) == ["serve 1"])
+    #expect(try host.assign(first, registration: 6) == ["resign"])
     #expect(try host.assign(first, registration: 6) == [])
     #expect(host.handle(.registered(BrokerEpoch(6))) == ["resign", "update"])
   }

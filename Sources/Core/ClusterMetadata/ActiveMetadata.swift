@@ -9,6 +9,8 @@ struct ActiveMetadata: Sendable {
   private var suspicions = Suspicions()
   private var rollCall = RollCall()
   private var balance: Balance
+  /// When deadlines were last looked at.
+  private var awakeAt: Instant
   /// Replies ordered by the offset up to which records must be committed before they are sent.
   private var parked: [ParkedAnswer] = []
   /// Proposed records that are not committed yet, starting at the committed end.
@@ -26,6 +28,7 @@ struct ActiveMetadata: Sendable {
     draft = Draft(image: image, policy: policy)
     self.policy = policy
     balance = Balance(at: now, policy)
+    awakeAt = now
     for broker in image.brokers where broker.availability != .fenced {
       brokerLeases.renew(broker.id, until: now + policy.lease)
     }
@@ -35,8 +38,10 @@ struct ActiveMetadata: Sendable {
   }
 
   var nextDeadline: Instant? {
-    [brokerLeases.nextEnd, groupCoordinatorLeases.nextEnd, suspicions.nextDeadline, balance.nextStep]
-      .compactMap { $0 }.min()
+    let leaseEnd = [brokerLeases.nextEnd, groupCoordinatorLeases.nextEnd].compactMap { $0 }.min()
+    // Waking up before that shows a pause of this process that ends together with the lease.
+    let warning = leaseEnd.map { $0 + (.zero - policy.lease / 5) }.flatMap { $0 > awakeAt ? $0 : nil }
+    return [warning, leaseEnd, suspicions.nextDeadline, balance.nextStep].compactMap { $0 }.min()
   }
 
   mutating func begin(
@@ -263,6 +268,7 @@ extension ActiveMetadata {
   /// Handles everything that is due: fences nodes whose lease has expired, repeats probes, and takes a balancing step.
   mutating func expire(at now: Instant, into effects: inout [ClusterMetadata.Effect]) {
     forgiveOwnPause(at: now)
+    awakeAt = now
     let brokers = brokerLeases.expired(at: now)
     for id in brokers { brokerLeases.drop(id) }
     let coordinators = groupCoordinatorLeases.expired(at: now)
@@ -275,7 +281,7 @@ extension ActiveMetadata {
       draft.changeAvailability(of: brokers, to: .fenced)
       for id in coordinators { draft.changeLiveness(of: id, to: false) }
       guard isStep else { return }
-      draft.replanDrains(without: unusable)
+      draft.replanDrains(without: unusable, disks)
       draft.planDrains()
       if policy.balances { draft.balance(disks) }
     }

@@ -92,9 +92,11 @@ public struct Placement: Sendable {
 
   /// Returns the partition's brokers with `leaving` replaced by another one; nil if there is none. Prefers brokers that
   /// already have a replica, as nothing needs to be copied to them.
-  mutating func replacement(for leaving: BrokerID, in present: [BrokerID], besides holders: [BrokerID]) -> [BrokerID]? {
+  mutating func replacement(
+    for leaving: BrokerID, in present: [BrokerID], besides holders: [BrokerID], avoiding: [BrokerID] = []
+  ) -> [BrokerID]? {
     let staying = present.filter { $0 != leaving }
-    guard let added = another(beside: staying, avoiding: [leaving], preferring: holders) else { return nil }
+    guard let added = another(beside: staying, avoiding: avoiding + [leaving], preferring: holders) else { return nil }
     return present.map { $0 == leaving ? added : $0 }
   }
 

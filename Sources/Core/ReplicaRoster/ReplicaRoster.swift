@@ -61,6 +61,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   }
 
   private mutating func follow(_ image: MetadataImage, _ disks: any DiskKnowledge) {
+    // Another process may have taken this broker's ID. Then no new registration succeeds.
+    if isSuperseded(in: image), !isSuperseded(in: latest) { effects.append(.resignAll) }
     latest = image
     guard let registration, image.broker(id)?.epoch == registration else { return }
     let before = applied
@@ -80,6 +82,11 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     let isOrphan = { (place: TopicPartition) in image.partition(place) == nil }
     for place in (entries.keys.filter(isOrphan) + unplaced.places.filter(isOrphan)).sorted() { discard(place) }
     effects.append(.applied(image))
+  }
+
+  private func isSuperseded(in image: MetadataImage) -> Bool {
+    guard let registration, let epoch = image.broker(id)?.epoch else { return false }
+    return epoch > registration
   }
 
   /// The assignment of a replica in the metadata last applied.

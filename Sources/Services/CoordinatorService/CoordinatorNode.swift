@@ -114,6 +114,7 @@ public final class CoordinatorNode: NodeService {
       if isMarked { host.noteBackup() }
       host.activate(registration, clusterName: cluster)
     }
+    environment.view.observe(on: environment.loops.loops[0]) { [progress] in progress.skipAbsent(in: $0) }
     let recovery = BackupRecovery(
       metadata: requests, logEnds: logEnds, view: environment.view, logger: environment.logger)
     tasks.withLock { $0 = [Task { try? await recovery.resolveDoubts() }] }
@@ -121,8 +122,8 @@ public final class CoordinatorNode: NodeService {
     environment.health.setAll(serving: true)
   }
 
-  /// Does nothing: no other node can take over from a single coordinator.
-  public func leave() async {}
+  /// Leaves the cluster as it is: no other node can take over from a single coordinator.
+  public func leave() async { host.execute { $0.stopTime() } }
 
   /// Closes the metadata log.
   public func stop() async {

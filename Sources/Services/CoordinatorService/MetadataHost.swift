@@ -31,6 +31,7 @@ final class MetadataHost {
   private var completions: [RequestToken: Completion] = [:]
   private var nextToken: UInt64 = 0
   private var timer: LoopTimer?
+  private var watchesTime = true
   private var random = SystemRandom()
   private var offsetsTopicAsked = false
   /// True if this process has started with metadata from a backup.
@@ -133,10 +134,15 @@ final class MetadataHost {
   /// Called when a node has stopped following the metadata. Its process may have died.
   func connectionLost(_ node: LostNode) { handle(.connectionLost(node)) }
 
+  /// Lets no more leases expire. No heartbeat can reach a coordinator that is stopping.
+  func stopTime() {
+    watchesTime = false
+    armTimer()
+  }
+
   /// Deactivates this coordinator and closes the log.
   func stop(completion: @escaping @Sendable () -> Void) {
-    timer?.cancel()
-    timer = nil
+    stopTime()
     handle(.deactivated)
     log.close(completion: completion)
   }
@@ -178,7 +184,9 @@ final class MetadataHost {
   }
 
   private func probed(_ process: RegisteredProcess, _ finding: ProbeFinding) {
-    logger.info("connection of a node lost", ["lost": "\(process)", "found": "\(finding)"])
+    logger.once(
+      key: "probed \(process) \(finding)", .info, "connection of a node lost",
+      ["lost": "\(process)", "found": "\(finding)"])
     handle(.processProbed(process, finding))
   }
 
@@ -229,7 +237,7 @@ final class MetadataHost {
   private func armTimer() {
     timer?.cancel()
     timer = nil
-    guard let deadline = core.nextDeadline else { return }
+    guard watchesTime, let deadline = core.nextDeadline else { return }
     timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak self] in self?.handle(.timeElapsed) }
   }
 }

@@ -30,10 +30,20 @@ final class MetadataProgress: Sendable {
 
   /// Notes that `follower` has applied everything before `end`.
   func note(_ follower: Follower, appliedEnd end: MetadataOffset) {
+    state.withLock { $0.applied[follower] = end }
+    updateWaiters(upTo: end) { $0.remove(follower) }
+  }
+
+  /// Waits no longer for nodes that have left or been fenced.
+  func skipAbsent(in image: MetadataImage) {
+    updateWaiters(upTo: image.endOffset) { $0.formIntersection(Self.followers(in: image)) }
+  }
+
+  private func updateWaiters(upTo end: MetadataOffset, _ change: (_ missing: inout Set<Follower>) -> Void) {
     let done = state.withLock { state in
-      state.applied[follower] = end
       var done: [CheckedContinuation<Void, Never>] = []
-      for (id, var waiter) in state.waiting where waiter.end <= end && waiter.missing.remove(follower) != nil {
+      for (id, var waiter) in state.waiting where waiter.end <= end {
+        change(&waiter.missing)
         state.waiting[id] = waiter.missing.isEmpty ? nil : waiter
         if waiter.missing.isEmpty { done.append(waiter.continuation) }
       }
@@ -42,11 +52,15 @@ final class MetadataProgress: Sendable {
     for continuation in done { continuation.resume() }
   }
 
-  /// Waits until every active node has applied `image`, for at most `waitMax`.
-  func settle(_ image: MetadataImage) async {
+  private static func followers(in image: MetadataImage) -> Set<Follower> {
     let brokers = image.brokers.filter { $0.availability == .active }.map { Follower.broker($0.id) }
     let others = image.groupCoordinators.filter(\.isLive).map { Follower.groupCoordinator($0.id) }
-    let followers = Set(brokers + others)
+    return Set(brokers + others)
+  }
+
+  /// Waits until every active node has applied `image`, for at most `waitMax`.
+  func settle(_ image: MetadataImage) async {
+    let followers = Self.followers(in: image)
     await withTaskGroup(of: Void.self) { group in
       group.addTask { try? await Task.sleep(for: Self.waitMax) }
       group.addTask { await self.wait(for: followers, until: image.endOffset) }

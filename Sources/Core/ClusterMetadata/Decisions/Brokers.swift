@@ -3,8 +3,8 @@ import Model
 extension Draft {
   /// Registers a broker's process. Its broker epoch is the offset of the registration record.
   ///
-  /// Refused while another process with the same ID has a lease (`isLive`), unless both have the same disk folders: a
-  /// process locks its folders, so the earlier one must have exited.
+  /// Refused while another process with the same ID has a lease (`isLive`), unless both have the same disk folders and
+  /// addresses: a process locks its folders, so the earlier one must have exited. A cloned machine has only copies of them.
   mutating func registerBroker(
     _ request: RegisterBroker, isLive: Bool
   ) throws(Refusal) -> RegisterBroker.Reply {
@@ -16,10 +16,12 @@ extension Draft {
     }
     try checkBounds(
       listeners: asked.listeners, rack: asked.rack, version: asked.version, folders: asked.folders)
+    let older = request.olderFolders(than: image.broker(asked.id)?.registration)
     if let known = image.broker(asked.id)?.registration {
       if known.isRepeated(by: asked) { return .init(epoch: known.epoch, cluster: cluster) }
       let sameFolders = !asked.folders.isEmpty && asked.folders.sorted() == known.folders.sorted()
-      guard known.incarnation == asked.incarnation || sameFolders || !isLive else {
+      let isRestart = sameFolders && older.isEmpty && asked.listeners == known.listeners
+      guard known.incarnation == asked.incarnation || isRestart || !isLive else {
         throw Refusal(
           .idInUse,
           "another live process is registered as broker \(asked.id); this one can replace it once it is found dead or "
@@ -28,7 +30,6 @@ extension Draft {
       }
     }
     try checkOwnFolders(asked)
-    let older = request.olderFolders(than: image.broker(asked.id)?.registration)
     var registration = asked.with(epoch: BrokerEpoch(image.endOffset.rawValue))
     registration.absentFolders = absentFolders(in: asked)
     emit(.brokerRegistered(registration))

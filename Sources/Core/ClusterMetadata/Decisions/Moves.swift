@@ -104,7 +104,7 @@ extension Draft {
   mutating func planDrain(of id: BrokerID) {
     let others = usableBrokers.filter { $0.id != id }
     guard !others.isEmpty else { return }
-    plan(image.partitions { $0.targetOrReplicas.contains(id) }) { state, placement in
+    plan(image.partitions { $0.targetOrReplicas.contains(id) }) { _, state, placement in
       placement.replacement(for: id, in: state.targetOrReplicas, besides: state.replicas.map(\.broker))
     }
     shrinkConsumerOffsets(without: id)
@@ -114,7 +114,7 @@ extension Draft {
   /// brokers.
   private mutating func shrinkConsumerOffsets(without id: BrokerID) {
     guard let topic = image.topic(named: MetadataImage.consumerOffsetsName) else { return }
-    plan(image.partitions(of: topic).filter { $0.state.targetOrReplicas.contains(id) }) { state, _ in
+    plan(image.partitions(of: topic).filter { $0.state.targetOrReplicas.contains(id) }) { _, state, _ in
       let others = state.targetOrReplicas.filter { $0 != id }
       return others.isEmpty ? nil : others
     }
@@ -126,8 +126,8 @@ extension Draft {
   }
 
   /// Chooses new places for replicas of drained brokers that were to move to a `lost` broker or to a failed or full
-  /// folder, unless that broker already holds the records.
-  mutating func replanDrains(without lost: [BrokerID]) {
+  /// folder, unless that broker already holds the records. A place without room would fill up, and be given up in turn.
+  mutating func replanDrains(without lost: [BrokerID], _ disks: DiskUse) {
     let drained = image.brokers.filter(\.isDraining).map(\.id)
     guard !drained.isEmpty else { return }
     let ailing = image.brokers.filter { $0.folderFaults != FolderFaults() && !lost.contains($0.id) }.map(\.id)
@@ -137,15 +137,17 @@ extension Draft {
           && (lost.contains(id) || isLost(id, state))
           && drained.contains { state.hasReplica(on: $0) && !state.target.contains($0) }
       }
-      plan(waiting) { state, placement in
-        placement.replacement(for: id, in: state.target, besides: state.replicas.map(\.broker))
+      let brokers = image.brokers.map(\.id)
+      plan(waiting) { place, state, placement in
+        let tight = brokers.filter { !state.hasReplica(on: $0) && !disks.hasRoom(for: place, on: $0) }
+        return placement.replacement(for: id, in: state.target, besides: state.replicas.map(\.broker), avoiding: tight)
       }
     }
   }
 
   /// Lets the broker keep the replicas that are moving elsewhere. Whatever else those moves are for goes on.
   mutating func endDrain(of id: BrokerID) {
-    plan(image.partitions { !$0.targetOrReplicas.contains(id) && !$0.isNewPlace(id) }) { state, _ in
+    plan(image.partitions { !$0.targetOrReplicas.contains(id) && !$0.isNewPlace(id) }) { _, state, _ in
       let newPlaces = state.target.indices.filter { state.isNewPlace(state.target[$0]) }
       let own = state.replicas.firstIndex { $0.broker == id }
       guard let successor = newPlaces.first(where: { $0 == own }) ?? newPlaces.first else { return nil }
@@ -188,7 +190,7 @@ extension Draft {
   mutating func growConsumerOffsets() {
     guard let topic = image.topic(named: MetadataImage.consumerOffsetsName) else { return }
     let factor = min(policy.defaultReplicationFactor, policy.replicationFactorMax, usableBrokers.count)
-    plan(image.partitions(of: topic).filter { $0.state.targetOrReplicas.count < factor }) { state, placement in
+    plan(image.partitions(of: topic).filter { $0.state.targetOrReplicas.count < factor }) { _, state, placement in
       placement.resized(state, to: factor).map { placement.withFairLeader($0) }
     }
   }
@@ -196,7 +198,7 @@ extension Draft {
   /// Sets a new target for each partition for which `choose` returns one. Partitions must be grouped by topic.
   private mutating func plan(
     _ partitions: [(place: TopicPartition, state: PartitionState)],
-    _ choose: (PartitionState, inout Placement) -> [BrokerID]?
+    _ choose: (TopicPartition, PartitionState, inout Placement) -> [BrokerID]?
   ) {
     var placement: (topic: TopicID, Placement)?
     for (place, state) in partitions {
@@ -204,7 +206,7 @@ extension Draft {
         if let placement, placement.topic == place.topic { placement.1 } else {
           self.placement(beside: image.topic(place.topic)?.partitions ?? [])
         }
-      let target = choose(state, &current)
+      let target = choose(place, state, &current)
       placement = (place.topic, current)
       guard let target,
         let moved = try? state.moving(to: target, in: circumstances(place.topic, state), name(place))

@@ -36,8 +36,13 @@ extension PartitionState {
   /// Records that the replica on `broker` has lost records and now reaches to `end`.
   mutating func lose(_ broker: BrokerID, _ end: LogReach, isOnlyUnsynced: Bool = false) {
     guard members.contains(broker), !(isOnlyUnsynced && mustLeave(broker)) else { return }
-    damaged.removeAll { $0.broker == broker }
-    damaged.append(DamagedReplica(broker: broker, end: end, isOnlyUnsynced: isOnlyUnsynced))
+    // Every heartbeat reports it again, which must change nothing.
+    let replica = DamagedReplica(broker: broker, end: end, isOnlyUnsynced: isOnlyUnsynced)
+    if let index = damaged.firstIndex(where: { $0.broker == broker }) {
+      damaged[index] = replica
+    } else {
+      damaged.append(replica)
+    }
   }
 
   /// All in-sync and eligible replicas, in replica order.

@@ -10,6 +10,8 @@ extension NodeEnvironment {
     var options = NodeChannels.options
     // Writes that have used up the budget may be waiting for the news of their leader.
     options.heedsBudget = false
+    // A coordinator that has restarted waits only one lease for its nodes.
+    options.backoff.max = .milliseconds(250)
     return Channel(addresses: addresses, tls: clientTLS, loop: loops.loops[0], options: options)
   }
 
