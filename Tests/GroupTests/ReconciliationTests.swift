@@ -74,6 +74,18 @@ struct ReconciliationTests {
     return (first, second)
   }
 
+  @Test("after a pause of the group coordinator itself, members have time for one more heartbeat")
+  func resumed() throws {
+    var harness = try Harness()
+    var (_, second) = try settledPair(&harness)
+    harness.now = harness.now + .seconds(60)
+    harness.handle(.resumed)
+    harness.pass(.seconds(1))
+    try second.beat(&harness)
+    harness.pass(.seconds(5))
+    #expect(try harness.group().memberIDs == [try MemberID("b")])
+  }
+
   @Test("a silent member is thrown out after the session timeout, and a heartbeat puts that off")
   func sessionTimeout() throws {
     var harness = try Harness()

@@ -180,6 +180,14 @@ extension Partition {
     else { return }
     // Old news. Old batches are different: the leader has started over, and would wait for credit for them.
     if delivery.batches.isEmpty, delivery.baseOffset < log.logEndOffset { return }
+    // An empty log may start within a batch that was written after an unclean election.
+    if moment.history.epochs.latest == nil,
+      delivery.batches.contains(where: {
+        $0.baseOffset < log.logEndOffset && log.logEndOffset < $0.nextOffset && !$0.isGap
+      })
+    {
+      return beginAnew(at: .zero, ProducerStates(), following, into: &effects)
+    }
     guard isContinuation(delivery, moment.history.epochs.latest) else { return askLeader(moment, into: &effects) }
     for (index, batch) in delivery.batches.enumerated() {
       guard let epoch = batch.leaderEpoch else { return }

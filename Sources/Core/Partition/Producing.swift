@@ -152,7 +152,9 @@ extension Partition {
         metadata: ["writer_epoch": "\(fence)"])
     }
     for batch in request.batches {
-      if let refusal = objection(to: batch, at: now) { throw refusal }
+      if let refusal = objection(to: batch) { throw refusal }
+      // A group coordinator whose clock is wrong must still be able to serve its groups.
+      if request.writerEpoch == nil { try checkTimestamp(of: batch, at: now) }
     }
   }
 
@@ -165,7 +167,7 @@ extension Partition {
       metadata: ["in_sync_replicas": "\(count)", "min_in_sync_replicas": "\(needed)"])
   }
 
-  private func objection(to batch: RecordBatchHeader, at now: Timestamp) -> Refusal? {
+  private func objection(to batch: RecordBatchHeader) -> Refusal? {
     guard batch.sizeInBytes <= configuration.messageBytesMax else {
       return Refusal(
         .messageTooLarge,
@@ -178,13 +180,16 @@ extension Partition {
     guard !batch.attributes.isTransactional else {
       return Refusal(.unsupported, "a transactional batch for \(name): transactions are not supported yet")
     }
+    return nil
+  }
+
+  private func checkTimestamp(of batch: RecordBatchHeader, at now: Timestamp) throws(Refusal) {
     let newest = batch.maxTimestamp.rawValue
     if configuration.timestampType == .createTime, newest > now.rawValue &+ Self.timestampAheadMax {
-      return Refusal(
+      throw Refusal(
         .invalidRequest,
         "a record for \(name) has the timestamp \(newest), more than an hour ahead of the broker's clock (\(now))",
         field: "timestamp_ms")
     }
-    return nil
   }
 }

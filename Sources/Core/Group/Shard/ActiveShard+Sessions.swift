@@ -26,6 +26,17 @@ extension ActiveShard {
     }
   }
 
+  /// Gives every member time for one more heartbeat.
+  mutating func putOffTimeouts(at now: Instant) {
+    for (id, group) in table.groups.sorted(by: { $0.key < $1.key }) {
+      for key in group.memberIDs.map({ MemberKey(group: id, member: $0) }) {
+        for kind in [Deadline.session(key), .rebalance(key)] {
+          if let due = deadlines[kind] { deadlines.set(kind, to: max(due, now + policy.heartbeatInterval)) }
+        }
+      }
+    }
+  }
+
   // MARK: - Held heartbeats
 
   /// Holds the reply to a heartbeat until the member's standing changes or the wait is over.

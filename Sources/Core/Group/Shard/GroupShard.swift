@@ -24,6 +24,8 @@ public struct GroupShard: Sendable {
     case topicsChanged(GroupTopics, deleted: [TopicID])
     /// Time has passed. Due at `nextDeadline`, but may come at any time.
     case timeElapsed
+    /// This process has stood still, so heartbeats may be waiting to be read.
+    case resumed
   }
 
   /// An action to take. Effects must be carried out in order.
@@ -109,6 +111,7 @@ public struct GroupShard: Sendable {
     case .topicsChanged(let topics, let deleted):
       self.topics = topics
       withActive { $0.changeTopics(topics, deleted: deleted, at: now, time: time, into: &effects) }
+    case .resumed: withActive { $0.putOffTimeouts(at: now) }
     case .timeElapsed: withActive { $0.timeElapsed(at: now, time: time, into: &effects) }
     }
   }

@@ -43,6 +43,8 @@ final class BrokerLane {
   private(set) var partitions = PartitionMap<LocalPartition>()
   /// How many logs have shed their index entries in this turn of visits.
   private var shedCount = 0
+  /// When the last turn of visits was; nil if it was skipped.
+  private var visitedAt: Instant?
   /// Schedules visits of the replicas for which the passing of time matters.
   private var visits = VisitWheel<LocalPartition>()
   /// Replicas whose size or leader may have changed since sizes were last reported.
@@ -133,6 +135,9 @@ final class BrokerLane {
 
   /// Visits the replicas that are due.
   private func visitReplicas() {
+    // After a pause of this process, followers would seem to lag until their reports have been read.
+    let isAfterPause = exchange(&visitedAt, with: loop.now).map { loop.now - $0 > Self.visitInterval * 4 } ?? false
+    if isAfterPause { return visitedAt = nil }
     shedCount = 0
     for partition in visits.takeTurn() where partition.visitTurn == visits.turn {
       guard partitions[partition.place] === partition else { continue }

@@ -478,7 +478,7 @@ final class LocalPartition {
       return
     }
     lane.logger.once(
-      key: "compaction \(place) \(failure)", .warning, "log not compacted",
+      key: "compaction \(folder) \(failure.reason)", .warning, "log not compacted",
       ["partition": "\(place)", "cause": "\(failure)"])
   }
 
@@ -503,8 +503,9 @@ final class LocalPartition {
     // That is back-pressure, and no error of the log.
     if case .overloaded = failure { return failure.refusal(state.name) }
     lane.metrics.logErrors.add()
-    // One error of a disk fails all its logs.
-    let key = failure.reason == .diskFailed ? "log \(failure)" : "log \(place) \(failure)"
+    // One error of a disk fails all its logs, and so does a lack of space.
+    let cause = failure.isPassing ? "\(folder) \(failure.reason)" : "\(place) \(failure)"
+    let key = failure.reason == .diskFailed ? "log \(failure)" : "log \(cause)"
     lane.logger.once(key: key, .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
     let refusal = failure.refusal(state.name)
     switch failure {

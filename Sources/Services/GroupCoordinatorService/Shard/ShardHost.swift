@@ -32,6 +32,8 @@ final class ShardHost {
   private var lastWritten = WriteID(0)
   /// The writer of the current loading, once its fence is in the log.
   private var writer: ShardWriter?
+  /// When the first of the latest failures in a row was.
+  private var failingSince: Instant?
   private var isClosed = false
   private var timer: LoopTimer?
   /// The current call to the log, and the leader of its partition when the call began.
@@ -39,7 +41,10 @@ final class ShardHost {
 
   private let loads: LoadNumbers
 
-  private static let reloadAfter = Duration.milliseconds(200)
+  /// The pause before loading again, and a longer one once that has failed for `startPatience`: each attempt writes a fence.
+  private static let reloadAfter = (first: Duration.milliseconds(200), later: Duration.seconds(2))
+  /// A timer that is later than this shows a pause of the process.
+  private static let latenessMax = Duration.milliseconds(500)
   /// How long loading may fail at first without a warning: brokers may still be starting, or creating the log.
   private static let startPatience = Duration.seconds(10)
   /// The maximum number of pending calls, not counting heartbeats that are held until something changes.
@@ -145,7 +150,11 @@ final class ShardHost {
     timer?.cancel()
     timer = nil
     guard !isClosed, let deadline = core.nextDeadline else { return }
-    timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak self] in self?.handle(.timeElapsed) }
+    timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak self] in
+      guard let self else { return }
+      if loop.now - deadline > Self.latenessMax { handle(.resumed) }
+      handle(.timeElapsed)
+    }
   }
 
   // MARK: Writing
@@ -235,6 +244,7 @@ final class ShardHost {
     isWriting = false
     lastWritten = WriteID(1)
     self.writer = writer
+    failingSince = nil
     replayed(fence, generation)
     logger.debug("shard loaded", ["shard": "\(log.shard)", "records": .init(writer.fence.rawValue)])
   }
@@ -256,8 +266,10 @@ final class ShardHost {
       key: "shard \(log.shard) \(refusal.reason)", isStarting ? .debug : .warning, "shard loaded anew",
       ["shard": "\(log.shard)", "cause": "\(refusal.message)"])
     handle(.lost(Refusal(.coordinatorNotAvailable, "shard \(log.shard) is being reloaded: \(refusal.message)")))
-    let expected = generation
-    loop.schedule(after: Self.reloadAfter) { [weak self] in
+    let (expected, since) = (generation, failingSince ?? loop.now)
+    failingSince = since
+    loop.schedule(after: loop.now - since < Self.startPatience ? Self.reloadAfter.first : Self.reloadAfter.later) {
+      [weak self] in
       guard let self, !self.isClosed, self.generation == expected else { return }
       self.open()
     }
