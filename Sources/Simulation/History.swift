@@ -66,7 +66,7 @@ public final class History {
     defer { world.dissolve() }
     return HistoryReport(
       seed: seed, violation: world.violations.first, counts: world.counts, faults: injector.happened,
-      steps: world.steps, length: world.now, hash: world.hash)
+      steps: world.steps, hash: world.hash)
   }
 
   /// The partitions that are neither compacted nor subject to retention.

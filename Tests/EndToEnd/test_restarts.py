@@ -309,6 +309,7 @@ def test_a_restart_during_a_topics_deletion_keeps_nothing_of_it(tmp_path):
         name = str(uuid.UUID(bytes=cluster.create_topic("doomed", 2000).topic_id))
         until("all logs", lambda: len(list(folder.glob(f"{name}-*/manifest"))) == 2000, 60)
         assert cluster.run("topics", "delete", "doomed", "--yes").returncode == 0
-        until("the first deletion", lambda: len(list(folder.glob(f"{name}-*"))) < 1990)
+        until("all to be marked", lambda: not list(folder.glob(f"{name}-*[0-9]")))
+        assert list(folder.glob(f"{name}-*.deleted")), "they were deleted too fast for this test"
         cluster.restart("broker-1")
         until("the rest to go", lambda: not list(folder.glob(f"{name}-*")))

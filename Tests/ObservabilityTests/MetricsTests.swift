@@ -16,7 +16,7 @@ private let latency = HistogramDescription(
     metrics.counter(records, "a\"\\\n").add()
     metrics.counter(records, "b").add(3)
     metrics.gauge(connections).set(7)
-    metrics.gauge(connections).add(-2)
+    metrics.gauge(connections).set(5)
     #expect(
       metrics.exposition()
         == #"""
@@ -53,7 +53,7 @@ private let latency = HistogramDescription(
         """)
   }
 
-  @Test("a series can be read at the moment it is shown, and be forgotten")
+  @Test("a series can be read at the moment it is shown")
   func readers() {
     let metrics = Metrics()
     let size = GaugeDescription("test_size_bytes", "Size.", labels: ["topic", "partition"])
@@ -61,8 +61,7 @@ private let latency = HistogramDescription(
     metrics.observe(size, "a", "1") { .nan }
     metrics.observe(size, "b", "0") { 3 }
     #expect(metrics.exposition().contains("test_size_bytes{topic=\"a\",partition=\"0\"} 1.5\n"))
-    metrics.removeSeries(firstLabel: "a")
-    #expect(metrics.exposition().hasSuffix("gauge\ntest_size_bytes{topic=\"b\",partition=\"0\"} 3\n"))
+    #expect(metrics.exposition().hasSuffix("\ntest_size_bytes{topic=\"b\",partition=\"0\"} 3\n"))
   }
 
   @Test("the number of series is bounded")

@@ -79,7 +79,7 @@ final class SimulatedHost {
       case .sync(let through, indexes: false) where deferSyncs:
         deferredSync = (through, generation)
         continue
-      case .write(let at, _, _) where deferredSync.map { $0.through.segment == at.segment } ?? true: break
+      case .write(let at, _) where deferredSync.map { $0.through.segment == at.segment } ?? true: break
       case .writeIndex: break
       default: try performDeferredSync()
       }
@@ -98,7 +98,7 @@ final class SimulatedHost {
 
   private func perform(_ effect: LogEffect, _ generation: UInt32) {
     var content: [UInt8] = []
-    if case .write(let at, _, _) = effect { content = bytes[at] ?? [] }
+    if case .write(let at, _) = effect { content = bytes[at] ?? [] }
     var more: [LogEffect] = []
     do {
       if let event = try disk.perform(effect, bytes: content) {

@@ -92,9 +92,6 @@ struct FetchPlan {
   /// True if there are partitions and all of them have ended.
   var isFinished: Bool { !entries.isEmpty && entries.values.allSatisfy { $0.reading == .ended } }
 
-  /// The position from which the partition would be read next.
-  func position(of partition: TopicPartition) -> StartPosition? { entries[partition]?.position }
-
   // MARK: Events
 
   /// Adds partitions, or changes the position of those already being read.

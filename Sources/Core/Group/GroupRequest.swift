@@ -34,12 +34,10 @@ public struct GroupTopics: Hashable, Sendable {
   /// The number of partitions of topic `id`; nil if there is no such topic.
   public func partitionCount(of id: TopicID) -> Int? { partitionCounts[id] }
 
-  /// The names whose topics have come, gone or grown.
-  func names(differingFrom other: GroupTopics) -> Set<TopicName> {
-    let differs = { (name: TopicName) in
-      self[name]?.id != other[name]?.id || self[name]?.partitionCount != other[name]?.partitionCount
-    }
-    return Set(byName.keys.filter(differs) + other.byName.keys.filter(differs))
+  /// True if the topic named `name` has come, gone or grown since `earlier`.
+  func hasChanged(_ name: TopicName, since earlier: GroupTopics) -> Bool {
+    let (new, old) = (self[name], earlier[name])
+    return new?.id != old?.id || new?.partitionCount != old?.partitionCount
   }
 }
 
@@ -266,8 +264,6 @@ public struct GroupListing: Hashable, Sendable {
 
 /// The full description of a group.
 public struct GroupDescription: Hashable, Sendable {
-  /// The group.
-  public let id: GroupID
   /// Its current state.
   public let state: ConsumerGroup.State
   /// Its epoch and assignor.
@@ -317,14 +313,11 @@ public struct OffsetReset: Hashable, Sendable {
   public var place: TopicPartition
   /// The next offset to read.
   public var offset: Offset
-  /// The leader epoch of the preceding record, if known.
-  public var leaderEpoch: LeaderEpoch?
 
   /// Creates a reset.
-  public init(place: TopicPartition, offset: Offset, leaderEpoch: LeaderEpoch? = nil) {
+  public init(place: TopicPartition, offset: Offset) {
     self.place = place
     self.offset = offset
-    self.leaderEpoch = leaderEpoch
   }
 }
 

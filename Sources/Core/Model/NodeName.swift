@@ -91,18 +91,8 @@ public struct NodeName: Hashable, Comparable, Sendable, CustomStringConvertible 
     guard !text.split(separator: ".", omittingEmptySubsequences: false).contains("") else {
       throw InvalidName(reason: "\(what) cannot begin or end with a dot, or have two in a row")
     }
-    guard text.utf8.allSatisfy(isNodeNameByte) else {
+    guard text.utf8.allSatisfy({ isNameByte($0) || $0 == UInt8(ascii: "@") }) else {
       throw InvalidName(reason: "\(what) contains a character other than a-z, A-Z, 0-9, '.', '_', '-' and '@'")
     }
-  }
-}
-
-private func isNodeNameByte(_ byte: UInt8) -> Bool {
-  switch byte {
-  case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-    UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "."), UInt8(ascii: "_"), UInt8(ascii: "-"),
-    UInt8(ascii: "@"):
-    return true
-  default: return false
   }
 }

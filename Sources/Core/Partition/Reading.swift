@@ -3,8 +3,6 @@ public import SegmentedLog
 
 /// What a reader may currently see of a partition.
 public struct ReadBounds: Hashable, Sendable {
-  /// The offset to read from.
-  public let offset: Offset
   /// The exclusive end of the readable records: the high watermark.
   public let limit: Offset
   /// The first readable offset.
@@ -48,8 +46,7 @@ extension Partition {
         "offset \(offset) is not in \(name), which has offsets \(log.logStartOffset) to \(bounds.limit)",
         metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(bounds.limit)"])
     }
-    return ReadBounds(
-      offset: offset, limit: bounds.limit, logStartOffset: log.logStartOffset, leaderEpoch: bounds.leaderEpoch)
+    return bounds
   }
 
   /// The bounds of everything readable. `mayFollow` also allows a follower, up to the high watermark it knows.
@@ -61,7 +58,7 @@ extension Partition {
   ) throws(Refusal) -> ReadBounds {
     if mayFollow, case .follower(let following) = role, leaderEpoch ?? following.epoch == following.epoch {
       return ReadBounds(
-        offset: log.logStartOffset, limit: max(following.highWatermark, log.logStartOffset),
+        limit: max(following.highWatermark, log.logStartOffset),
         logStartOffset: log.logStartOffset, leaderEpoch: following.epoch)
     }
     if let refusal = notLeader() ?? epochMismatch(leaderEpoch) { throw refusal }
@@ -72,7 +69,7 @@ extension Partition {
         "broker \(broker) has just become leader of \(name), and too few replicas are in sync to tell where it ends")
     }
     return ReadBounds(
-      offset: log.logStartOffset, limit: leadership.highWatermark, logStartOffset: log.logStartOffset,
+      limit: leadership.highWatermark, logStartOffset: log.logStartOffset,
       leaderEpoch: leadership.epoch)
   }
 

@@ -64,8 +64,8 @@ public struct BatchLookUp: Hashable, Sendable {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .batch(let header) where header.nextOffset > offset: return header
       case .batch(let header): place.pass(header)
-      case .end: throw damaged(place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
-      case .invalid(let finding): throw damaged(place, finding)
+      case .end: throw .damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+      case .invalid(let finding): throw .damaged(at: place, finding)
       }
     }
     return nil
@@ -83,11 +83,11 @@ public struct BatchLookUp: Hashable, Sendable {
 
     let start = place
     guard first.leaderEpoch == epochs.epoch(at: first.baseOffset) else {
-      throw damaged(
-        place, "the record batch with offset \(place.offset) states a leader epoch that it was not written in")
+      throw .damaged(
+        at: place, "the record batch with offset \(place.offset) states a leader epoch that it was not written in")
     }
     guard try scanner.isChecksumRight(first, at: place.position) else {
-      throw damaged(place, "the checksum of the record batch with offset \(place.offset) is wrong")
+      throw .wrongChecksum(at: place)
     }
     guard first.nextOffset <= limit else { return Answer(batches: nil, isIndexWrong: isIndexWrong) }
     place.pass(first)
@@ -135,10 +135,6 @@ public struct BatchLookUp: Hashable, Sendable {
       (size, next) = (size + batch.count, header.nextOffset)
     }
     return size == 0 ? nil : FoundBatches(start: start, sizeInBytes: size, nextOffset: next, version: version)
-  }
-
-  private func damaged(_ place: LogPosition, _ finding: String) -> LogFailure {
-    .damaged(file: LogFile.records(segment.id).name, position: place.position, finding: finding)
   }
 }
 

@@ -28,17 +28,17 @@ public struct IndexRebuild: Hashable, Sendable {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end:
         guard place.offset == segment.end.offset else {
-          throw damaged(place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+          throw .damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
         }
         builder.addTimeEntry()
         let (offsets, times) = builder.drain()
         checksums.add(offsetEntries: offsets.bytes, timeEntries: times.bytes)
         return Rebuilt(
           segment: segment.id, offsets: offsets.bytes, times: times.bytes, checksums: checksums, version: version)
-      case .invalid(let finding): throw damaged(place, finding)
+      case .invalid(let finding): throw .damaged(at: place, finding)
       case .batch(let header):
         guard try scanner.isChecksumRight(header, at: place.position) else {
-          throw damaged(place, "the checksum of the record batch with offset \(place.offset) is wrong")
+          throw .wrongChecksum(at: place)
         }
         builder.add(
           lastOffset: header.lastOffset, maxTimestamp: header.newestTimestamp, position: place.position,
@@ -47,10 +47,6 @@ public struct IndexRebuild: Hashable, Sendable {
         place.pass(header)
       }
     }
-  }
-
-  private func damaged(_ place: LogPosition, _ finding: String) -> LogFailure {
-    .damaged(file: LogFile.records(segment.id).name, position: place.position, finding: finding)
   }
 }
 

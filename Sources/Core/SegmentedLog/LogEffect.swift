@@ -29,7 +29,7 @@ public struct LogPosition: Hashable, Sendable {
 /// delayed as long as only `write` and `writeIndex` follow it, so that one sync can serve many appends.
 public enum LogEffect: Hashable, Sendable {
   /// Write the batch whose append returned `at`; `end` is the position after it. Completes as `written`.
-  case write(at: LogPosition, sizeInBytes: Int, end: LogPosition)
+  case write(at: LogPosition, end: LogPosition)
   /// Write `bytes` to an index file.
   case writeIndex(LogFile, position: Int, bytes: [UInt8])
   /// Sync all earlier writes to the segment's batches. Only writes may overtake it; with `indexes`, which syncs

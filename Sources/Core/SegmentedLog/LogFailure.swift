@@ -70,3 +70,14 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// The refusal to send to a caller; `place` names the partition and broker.
   public func refusal(_ place: String) -> Refusal { Refusal(reason, "\(place): \(self)") }
 }
+
+extension LogFailure {
+  /// Damage in a segment's records.
+  static func damaged(at place: LogPosition, _ finding: String) -> LogFailure {
+    .damaged(file: LogFile.records(place.segment).name, position: place.position, finding: finding)
+  }
+
+  static func wrongChecksum(at place: LogPosition) -> LogFailure {
+    damaged(at: place, "the checksum of the record batch with offset \(place.offset) is wrong")
+  }
+}

@@ -6,7 +6,7 @@ internal import RecordBatch
 /// It combines the recovery checkpoint, leader epoch history, log start and clean shutdown marker in one file that is
 /// replaced atomically. Recovery only needs to read the last segment beyond its recorded size.
 public struct Manifest: Hashable, Sendable {
-  /// A segment at the time of the checkpoint.
+  /// A run of batches in a file of its own.
   public struct Segment: Hashable, Sendable {
     /// The segment's ID.
     public var id: SegmentID
@@ -20,7 +20,7 @@ public struct Manifest: Hashable, Sendable {
     public var createdAt: Timestamp
     /// Its newest record.
     public var newest: TimestampedOffset?
-    /// The checksums of its files; nil if unknown. Since version 4.
+    /// The checksums of its files; nil if unknown, as after a truncation. Since version 4.
     var checksums: SegmentChecksums?
 
     /// Its first offset.

@@ -84,7 +84,7 @@ public struct Recovery: Sendable {
     guard manifest.partition == partition else {
       throw .wrongFolder("the folder of \(partition) holds the log of \(manifest.partition)")
     }
-    let recordsSize = try checkSegments(manifest, files, on: storage)
+    let recordsSize = try checkSegments(manifest, on: storage)
     var repairs: [LogEffect] = []
     let listed = Set(manifest.segments.map(\.id))
     let leftOver = Set(files.compactMap(\.segment)).subtracting(listed)
@@ -105,9 +105,7 @@ public struct Recovery: Sendable {
   }
 
   /// Checks that every segment has all of its durable bytes, and returns the last one's size.
-  private func checkSegments(
-    _ manifest: Manifest, _ files: [LogFile], on storage: some LogStorage
-  ) throws(LogFailure) -> Int {
+  private func checkSegments(_ manifest: Manifest, on storage: some LogStorage) throws(LogFailure) -> Int {
     var lastSize = 0
     for (index, segment) in manifest.segments.enumerated() {
       let file = LogFile.records(segment.id)

@@ -62,22 +62,23 @@ public struct SegmentCheck: Hashable, Sendable {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end:
         guard place.offset == segment.end.offset else {
-          throw damage(place, "its record batches lead to offset \(place.offset), not to \(segment.end.offset)")
+          throw .damaged(at: place, "its record batches lead to offset \(place.offset), not to \(segment.end.offset)")
         }
         guard closed.map({ $0.records == sum }) ?? true else {
-          throw damage(place, "its record batches are not those that the manifest knows by their checksum")
+          throw .damaged(at: place, "its record batches are not those that the manifest knows by their checksum")
         }
         if isClosed, let size = try storage.size(of: .records(segment.id)), size > place.position {
-          throw damage(place, "\(size - place.position) bytes follow the end of a closed segment")
+          throw .damaged(at: place, "\(size - place.position) bytes follow the end of a closed segment")
         }
         return outcome(place, sum, try indexState(on: storage))
-      case .invalid(let finding): throw damage(place, finding)
+      case .invalid(let finding): throw .damaged(at: place, finding)
       case .batch(let header):
         if let epoch = epochs.epoch(at: place.offset), epoch != header.leaderEpoch {
-          throw damage(place, "the batch at offset \(place.offset) names another leader epoch than the log's history")
+          throw .damaged(
+            at: place, "the batch at offset \(place.offset) names another leader epoch than the log's history")
         }
         guard try scanner.isChecksumRight(header, at: place.position) else {
-          throw damage(place, "the checksum of the batch at offset \(place.offset) is wrong")
+          throw .damaged(at: place, "the checksum of the batch at offset \(place.offset) is wrong")
         }
         SegmentChecksums.add(
           header, at: place.offset.rawValue, leaderEpoch: header.leaderEpoch?.rawValue ?? -1, to: &sum)
@@ -119,10 +120,6 @@ public struct SegmentCheck: Hashable, Sendable {
       position += bytes.count
     }
     return sum
-  }
-
-  private func damage(_ place: LogPosition, _ finding: String) -> LogFailure {
-    .damaged(file: LogFile.records(segment.id).name, position: place.position, finding: finding)
   }
 }
 

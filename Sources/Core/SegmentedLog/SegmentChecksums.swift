@@ -13,8 +13,6 @@ public struct SegmentChecksums: Hashable, Sendable {
   /// The CRC-32C of the time index.
   var timeIndex: UInt32 = 0
 
-  static let byteCount = 12
-
   /// Adds a batch, as stored in the log.
   mutating func add(_ batch: RecordBatchHeader, at offset: Int64, leaderEpoch: Int32) {
     Self.add(batch, at: offset, leaderEpoch: leaderEpoch, to: &records)

@@ -27,16 +27,16 @@ public struct CutLookUp: Hashable, Sendable {
     scanning: while true {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end where place.offset < min(offset, segment.end.offset):
-        throw damaged(place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+        throw .damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
       case .end: break scanning
-      case .invalid(let finding): throw damaged(place, finding)
+      case .invalid(let finding): throw .damaged(at: place, finding)
       case .batch where place.offset == offset: break scanning
       case .batch(let header) where header.nextOffset > offset:
-        guard try scanner.isChecksumRight(header, at: place.position) else { throw wrongChecksum(place) }
+        guard try scanner.isChecksumRight(header, at: place.position) else { throw .wrongChecksum(at: place) }
         break scanning
       case .batch(let header):
         // The newest timestamp becomes part of the log's state, so it must come from an intact batch.
-        guard try scanner.isChecksumRight(header, at: place.position) else { throw wrongChecksum(place) }
+        guard try scanner.isChecksumRight(header, at: place.position) else { throw .wrongChecksum(at: place) }
         if newest.map({ header.newestTimestamp > $0.timestamp }) ?? true {
           newest = TimestampedOffset(timestamp: header.newestTimestamp, offset: header.lastOffset)
         }
@@ -49,13 +49,5 @@ public struct CutLookUp: Hashable, Sendable {
     return CutPoint(
       place: place, newest: newest, offsetIndexBytes: offsetEntries * IndexLayout.offsetEntryBytes,
       timeIndexBytes: timeEntries * IndexLayout.timeEntryBytes)
-  }
-
-  private func wrongChecksum(_ place: LogPosition) -> LogFailure {
-    damaged(place, "the checksum of the record batch with offset \(place.offset) is wrong")
-  }
-
-  private func damaged(_ place: LogPosition, _ finding: String) -> LogFailure {
-    .damaged(file: LogFile.records(segment.id).name, position: place.position, finding: finding)
   }
 }

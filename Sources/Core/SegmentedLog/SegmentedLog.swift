@@ -28,21 +28,8 @@ public struct SegmentedLog: Sendable {
     }
   }
 
-  /// A segment: a run of batches in a file of its own.
-  struct Segment: Hashable, Sendable {
-    let id: SegmentID
-    /// Includes batches that have not been written yet.
-    var sizeInBytes: Int
-    var offsetIndexBytes: Int
-    var timeIndexBytes: Int
-    let createdAt: Timestamp
-    var newest: TimestampedOffset?
-    /// The checksums of its files, including unwritten batches and drained index entries; nil if unknown after a
-    /// truncation.
-    var checksums: SegmentChecksums?
-
-    var base: Offset { id.base }
-  }
+  /// Here, its size and checksums include batches that have not been written yet.
+  typealias Segment = Manifest.Segment
 
   /// The replica the log belongs to.
   public let partition: TopicPartition
@@ -126,11 +113,7 @@ public struct SegmentedLog: Sendable {
     highWatermark = manifest.highWatermark
     cleaned = manifest.cleaned
     epochFile = manifest.keepsEpochFile ? .absent : .unkept
-    segments = manifest.segments.map {
-      Segment(
-        id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,
-        timeIndexBytes: $0.timeIndexBytes, createdAt: $0.createdAt, newest: $0.newest, checksums: $0.checksums)
-    }
+    segments = manifest.segments
     let active = segments[segments.count - 1]
     end = LogPosition(offset: manifest.checkpointOffset, segment: active.id, position: active.sizeInBytes)
     writtenEnd = end
@@ -218,7 +201,7 @@ public struct SegmentedLog: Sendable {
     segments[segments.count - 1].checksums?.add(
       batch, at: place.offset.rawValue, leaderEpoch: leaderEpoch.rawValue)
     noteActive()
-    effects.append(.write(at: place, sizeInBytes: batch.sizeInBytes, end: end))
+    effects.append(.write(at: place, end: end))
     if index.pendingBytes >= Self.indexBytesPendingMax { writeIndexes(into: &effects) }
     if bytesSinceCheckpoint >= configuration.checkpointBytes {
       writeCheckpoint(into: &effects)
@@ -356,12 +339,7 @@ public struct SegmentedLog: Sendable {
     startRequested = logStartOffset
     let manifest = Manifest(
       partition: partition, logStartOffset: logStartOffset, checkpointOffset: end.offset, isClean: isClean,
-      segments: segments.map {
-        Manifest.Segment(
-          id: $0.id, sizeInBytes: $0.sizeInBytes, offsetIndexBytes: $0.offsetIndexBytes,
-          timeIndexBytes: $0.timeIndexBytes, createdAt: $0.createdAt, newest: $0.newest,
-          checksums: $0.checksums)
-      }, epochs: epochs, producers: producers, cleaned: cleaned, keepsEpochFile: epochFile != .unkept,
+      segments: segments, epochs: epochs, producers: producers, cleaned: cleaned, keepsEpochFile: epochFile != .unkept,
       highWatermark: highWatermark)
     let checkpoint = Checkpoint(
       number: checkpointsCount, end: end, isClean: isClean, logStartOffset: logStartOffset,

@@ -59,8 +59,8 @@ struct TailScan {
   private func refuseOtherOffset(at place: LogPosition) throws(LogFailure) {
     guard place.position >= checkpoint.position, log.end == checkpoint, place != checkpoint else { return }
     throw .damaged(
-      file: LogFile.records(place.segment).name, position: place.position,
-      finding: "its record batches lead to offset \(place.offset) here, but the checkpoint has offset "
+      at: place,
+      "its record batches lead to offset \(place.offset) here, but the checkpoint has offset "
         + "\(checkpoint.offset) at byte \(checkpoint.position)")
   }
 
@@ -76,7 +76,7 @@ struct TailScan {
       finding = "the record batch with offset \(place.offset) names leader epoch \(epoch), but was written in \(known)"
     default: return
     }
-    throw .damaged(file: LogFile.records(place.segment).name, position: place.position, finding: finding)
+    throw .damaged(at: place, finding)
   }
 
   /// Throws unless the fault at `place` can result from a power failure during writes that were never synced.

@@ -37,14 +37,12 @@ public struct TimeLookUp: Hashable, Sendable {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end: return nil
       case .invalid(let finding):
-        throw .damaged(file: LogFile.records(segment.id).name, position: place.position, finding: finding)
+        throw .damaged(at: place, finding)
       case .batch(let header):
         guard header.baseOffset < limit else { return nil }
         // A corrupt timestamp could make the search skip the batch, or return it by mistake.
         guard try scanner.isChecksumRight(header, at: place.position) else {
-          throw .damaged(
-            file: LogFile.records(segment.id).name, position: place.position,
-            finding: "the checksum of the record batch with offset \(header.baseOffset) is wrong")
+          throw .wrongChecksum(at: place)
         }
         if header.recordsCount > 0, header.maxTimestamp >= timestamp, header.nextOffset > from,
           let found = try look(in: header, at: place, scanner: &scanner, decompressor: decompressor)

@@ -35,8 +35,6 @@ public final class PartitionLog {
     let completion: (Result<Void, LogFailure>) -> Void
   }
 
-  /// The replica that the log belongs to.
-  public var partition: TopicPartition { log.partition }
   /// Notified of the log's progress.
   public weak var owner: (any PartitionLogOwner)?
   /// True if the owner wants to know when batches are written, before they are synced.

@@ -44,7 +44,6 @@ final class Checker {
   }
 
   private unowned let world: World
-  private(set) var acknowledged = 0
   private var owners: [EpochOwner: BrokerID] = [:]
   private var contents: [EpochPlace: SimulatedLog.Stored] = [:]
   private var committed: [Era: Committed] = [:]
@@ -194,7 +193,6 @@ final class Checker {
   /// contains one.
   func acknowledged(_ place: TopicPartition, in epoch: LeaderEpoch, at offset: Offset?, _ batches: [RecordBatchHeader])
   {
-    acknowledged += 1
     let known = committed[world.eras[place, epoch]] ?? Committed()
     if let offset, offset < known.start { return }
     var next = offset
@@ -255,7 +253,7 @@ extension Checker {
   }
 
   /// Checks metadata records that were committed on top of `image`.
-  func committed(_ records: [MetadataRecord], at offset: MetadataOffset, since image: MetadataImage) {
+  func committed(_ records: [MetadataRecord], since image: MetadataImage) {
     var changed: [TopicPartition: PartitionState] = [:]
     for record in records {
       switch record {

@@ -236,7 +236,7 @@ public final class SimulatedDisk: LogStorage {
   /// Performs one effect of a log; `bytes` is the content of a write.
   public func perform(_ effect: LogEffect, bytes: [UInt8] = []) throws(LogFailure) -> LogEvent? {
     switch effect {
-    case .write(let at, _, let end):
+    case .write(let at, let end):
       try write(LogFile.records(at.segment).name, at: at.position, bytes)
       return .written(end)
     case .writeIndex(let file, let position, let bytes):

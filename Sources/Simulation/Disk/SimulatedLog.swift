@@ -309,7 +309,7 @@ final class SimulatedLog {
   }
 
   private func perform(_ effect: LogEffect) throws(LogFailure) -> LogEvent? {
-    guard case .write(let at, _, _) = effect else { return try disk.perform(effect) }
+    guard case .write(let at, _) = effect else { return try disk.perform(effect) }
     return try disk.perform(effect, bytes: bytes.removeValue(forKey: at) ?? [])
   }
 

@@ -98,8 +98,8 @@ final class CoordinatorProcess: Process {
     while !events.isEmpty {
       var effects: [ClusterMetadata.Effect] = []
       let next = events.removeFirst()
-      if case .recordsCommitted(let records, let offset) = next {
-        world.checker.committed(records, at: offset, since: metadata.committed)
+      if case .recordsCommitted(let records, _) = next {
+        world.checker.committed(records, since: metadata.committed)
         self.records += records
       }
       metadata.handle(next, at: world.now, into: &effects)

@@ -37,8 +37,6 @@ public struct HistoryReport: Sendable {
   public let faults: [InjectedFault]
   /// How many steps were executed.
   public let steps: UInt64
-  /// The simulated time at the end.
-  public let length: Instant
   /// A hash of the run. It is the same for every run with this seed and plan.
   public let hash: UInt64
 }

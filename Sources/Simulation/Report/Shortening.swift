@@ -2,8 +2,6 @@ import Model
 
 /// A failure reduced to the fewest faults found that still violate the same invariant.
 public struct ShortenedFailure: Sendable {
-  /// The plan that reproduces it with the same seed.
-  public let plan: HistoryPlan
   /// The result of the reduced run.
   public let report: HistoryReport
   /// How many runs the search took.
@@ -28,7 +26,6 @@ extension ShortenedFailure {
     var search = Search(seed: report.seed, plan: plan, best: report, runsLeft: runsMax, wiring: wiring)
     search.shortenPrefix()
     search.leaveOut()
-    self.plan = search.plan
     self.report = search.best
     runs = runsMax - search.runsLeft
     let history = History(seed: report.seed, plan: search.plan, wiring: wiring(), isTracing: true)

@@ -89,7 +89,6 @@ final class World {
 
   func chance(_ probability: Double) -> Bool { random.chance(probability) }
   func pick(_ range: ClosedRange<Int>) -> Int { Int.random(in: range, using: &random) }
-  func pick<Element>(_ elements: [Element]) -> Element? { elements.randomElement(using: &random) }
   func microseconds(_ range: ClosedRange<Int>) -> Duration { random.microseconds(range) }
   func milliseconds(_ range: ClosedRange<Int>) -> Duration { random.milliseconds(range) }
   func withRandom<Answer>(_ body: (inout Seeded) -> Answer) -> Answer { body(&random) }

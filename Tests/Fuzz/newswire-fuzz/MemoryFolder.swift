@@ -28,7 +28,7 @@ struct MemoryFolder: LogStorage {
 
   private mutating func perform(_ effect: LogEffect, _ batch: [UInt8]) -> LogEvent? {
     switch effect {
-    case .write(let place, _, let end):
+    case .write(let place, let end):
       write(.records(place.segment), at: place.position, batch)
       return .written(end)
     case .writeIndex(let file, let position, let bytes): write(file, at: position, bytes)

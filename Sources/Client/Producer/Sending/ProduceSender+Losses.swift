@@ -42,7 +42,7 @@ extension ProduceSender {
     /// The log diverges from this offset on.
     case lost(from: Int64)
     /// The log could not be read.
-    case unknown(NewswireError)
+    case unknown
   }
 
   func noteAcknowledged(
@@ -144,7 +144,7 @@ extension ProduceSender {
     }
     // The records were deleted together with their topic.
     if error.reason == .unknownTopic { return .kept(isFollowed: false) }
-    return .unknown(error)
+    return .unknown
   }
 
   private func found(_ slot: Slot, _ finding: LossFinding) {

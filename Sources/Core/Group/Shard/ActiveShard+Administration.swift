@@ -19,7 +19,7 @@ extension ActiveShard {
     let group = try known(id)
     let places = Set(group.offsets.keys).union(group.owners.keys).sorted()
     return GroupDescription(
-      id: id, state: group.state, metadata: group.metadata,
+      state: group.state, metadata: group.metadata,
       members: group.memberIDs.compactMap { member in group.members[member].map { .init(id: member, member: $0) } },
       offsets: places.map { .init(place: $0, owner: group.owners[$0], committed: group.offsets[$0]) })
   }

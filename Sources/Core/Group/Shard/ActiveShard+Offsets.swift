@@ -128,7 +128,7 @@ extension ActiveShard {
       let old = group.offsets[reset.place]?.offset
       do throws(Refusal) {
         try checkPlace(reset.place, reset.offset)
-        let offset = CommittedOffset(offset: reset.offset, leaderEpoch: reset.leaderEpoch, committedAt: time)
+        let offset = CommittedOffset(offset: reset.offset, leaderEpoch: nil, committedAt: time)
         if !validateOnly { emit(.offsetCommitted(id, reset.place, offset)) }
         return ResetOffset(place: reset.place, old: old, new: .success(reset.offset))
       } catch {

@@ -153,7 +153,7 @@ struct ActiveShard: Sendable {
     into effects: inout [GroupShard.Effect]
   ) {
     (instant, self.time) = (now, time)
-    let changed = topics.names(differingFrom: self.topics)
+    let earlier = self.topics
     self.topics = topics
     let gone = Set(deleted)
     commitNumbers.forget(topics: gone)
@@ -162,7 +162,7 @@ struct ActiveShard: Sendable {
       let lost = gone.isEmpty ? [] : table.groups[id]?.offsets.keys.filter { gone.contains($0.topic) } ?? []
       for place in lost.sorted() { emit(.offsetRemoved(id, place)) }
       let isConcerned = table.groups[id]?.members.values.contains {
-        $0.metadata.subscription.contains(where: changed.contains)
+        $0.metadata.subscription.contains { topics.hasChanged($0, since: earlier) }
       }
       if isConcerned == true { rebalanceIfTopicsChanged(id) }
     }

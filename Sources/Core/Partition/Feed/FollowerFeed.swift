@@ -79,9 +79,6 @@ public struct FollowerFeed: Sendable {
   /// Creates an empty feed.
   public init(_ limits: Limits = Limits()) { self.limits = limits }
 
-  /// True if the follower receives the partition.
-  public func has(_ place: TopicPartition) -> Bool { entries[place] != nil }
-
   /// True if the result of `read` is still needed.
   public func awaits(_ read: FeedRead) -> Bool {
     entries[read.place].map { $0.turn == read.turn && $0.reading != nil } ?? false

@@ -216,6 +216,6 @@ extension SegmentScanner {
         finding = "the checksum of the record batch with offset \(place.offset) is wrong"
       }
     }
-    throw .damaged(file: LogFile.records(extent.id).name, position: place.position, finding: finding)
+    throw .damaged(at: place, finding)
   }
 }

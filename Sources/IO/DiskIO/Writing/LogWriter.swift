@@ -154,7 +154,7 @@ final class LogWriter: @unchecked Sendable {
     // Generations come in order, so nothing is left to refuse.
     refusedGeneration = nil
     switch operation.effect {
-    case .write(let at, _, let end):
+    case .write(let at, let end):
       if let run, !run.isFollowed(by: at, generation: operation.generation) { finishWrites() }
       guard !isRefused(operation.generation) else { return }
       let generation = operation.generation

@@ -24,8 +24,6 @@ public final class Gauge: Sendable {
 
   /// Sets the value.
   public func set(_ value: Int) { level.store(value, ordering: .relaxed) }
-  /// Adds `amount`, which may be negative.
-  public func add(_ amount: Int) { level.wrappingAdd(amount, ordering: .relaxed) }
   /// The current value.
   public var value: Int { level.load(ordering: .relaxed) }
 }

@@ -32,10 +32,6 @@ struct MetricFamily {
     series[key(for: labelValues, of: asked, kind: askedKind)] = new
   }
 
-  mutating func removeSeries(firstLabel value: String) {
-    series = series.filter { $0.key.first != value }
-  }
-
   private func key(for labelValues: [String], of asked: MetricDescription, kind askedKind: String) -> [String] {
     precondition(
       asked.labels == description.labels && askedKind == kind, "\(description.name) is registered as something else")

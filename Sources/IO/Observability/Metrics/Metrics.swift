@@ -53,13 +53,6 @@ public final class Metrics: Sendable {
     replace(description.base, kind: "counter", labelValues, with: .reader(read))
   }
 
-  /// Removes all series whose first label has this value, such as those of a deleted topic.
-  public func removeSeries(firstLabel value: String) {
-    families.withLock { families in
-      for name in families.keys { families[name]?.removeSeries(firstLabel: value) }
-    }
-  }
-
   /// All metrics in Prometheus's text format.
   public func exposition() -> String {
     let families = families.withLock { Array($0.values) }

@@ -21,9 +21,6 @@ public final class ClientStreamCall<Request: Message, Answer: Message> {
 
   init(_ call: ClientCall) { self.call = call }
 
-  /// False while too much is queued. `onWritable` is called when that changes.
-  public var isWritable: Bool { call.isWritable }
-
   /// Queues a request. Its payload is not copied.
   public func send(_ request: Request) { call.send(request.encoded()) }
 

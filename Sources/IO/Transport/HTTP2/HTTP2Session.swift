@@ -79,7 +79,7 @@ final class HTTP2Session {
     self.limits = limits
     self.delegate = delegate
     guardian = AbuseGuard(limits.abuse)
-    nghttp2 = makeSession(role, limits, memory)
+    nghttp2 = makeSession(role, memory)
     nghttp2_session_set_user_data(nghttp2, Unmanaged.passUnretained(self).toOpaque())
     submitSettings()
   }

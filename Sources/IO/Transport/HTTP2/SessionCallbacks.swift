@@ -7,7 +7,7 @@ func dataProvider(_ stream: UnsafeMutableRawPointer) -> nghttp2_data_provider {
 
 /// Creates an nghttp2 session with the callbacks below. Its user data must be set to the `HTTP2Session` before use.
 /// `memory` must outlive it.
-func makeSession(_ role: HTTP2Role, _ limits: HTTP2Limits, _ memory: SessionMemory) -> OpaquePointer {
+func makeSession(_ role: HTTP2Role, _ memory: SessionMemory) -> OpaquePointer {
   var option: OpaquePointer?
   nghttp2_option_new(&option)
   nghttp2_option_set_no_auto_window_update(option, 1)

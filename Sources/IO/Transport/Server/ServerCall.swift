@@ -54,7 +54,6 @@ final class ServerCall {
   /// True once the call has been answered.
   var isOver: Bool { isAnswered }
   var isWritable: Bool { !isAnswered && stream.isWritable }
-  var queuedBytes: Int { stream.queuedBytes }
   /// The call's context, which handlers may keep.
   var context: CallContext {
     CallContext(path: route?.path ?? "", deadline: deadline, facts: connection.facts, headers: headers)

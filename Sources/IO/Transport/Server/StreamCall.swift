@@ -41,35 +41,22 @@ public final class StreamCall<Request: Message, Response: Message> {
     return call.generation == generation
   }
 
-  /// True once nothing more can be sent.
-  public var isClosed: Bool { !isCurrent || call.isOver }
-
   /// False while too much is queued. The handler's `onWritable` is called when that changes.
   public var isWritable: Bool { isCurrent && call.isWritable }
 
   /// True if the request last passed to `onMessage` was compressed.
   public var requestWasCompressed: Bool { isCurrent && call.requestWasCompressed }
 
-  /// The number of bytes waiting to be sent.
-  public var queuedBytes: Int { isCurrent ? call.queuedBytes : 0 }
-
-  /// Sent before the first message. Later changes have no effect.
-  public var initialMetadata: Metadata {
-    get { isCurrent ? call.initialMetadata : Metadata() }
-    set { if isCurrent { call.initialMetadata = newValue } }
+  /// Sends the headers now.
+  public func sendHeaders() {
+    if isCurrent { call.sendHeaders(mayCompress: false) }
   }
 
-  /// Sends the headers now. `mayCompress` must be true if messages will be compressed.
-  public func sendHeaders(mayCompress: Bool = false) {
-    if isCurrent { call.sendHeaders(mayCompress: mayCompress) }
-  }
-
-  /// Queues a message. Its payload is not copied. `compress` has an effect only if the caller supports it, and if the
-  /// headers have not been sent yet or were sent with `mayCompress`.
-  public func send(_ response: Response, compress: Bool = false) {
+  /// Queues a message. Its payload is not copied.
+  public func send(_ response: Response) {
     guard isCurrent else { return }
     let encoded = response.encoded()
-    call.send(encoded.head, encoded.payload, compress: compress)
+    call.send(encoded.head, encoded.payload)
   }
 
   /// Queues a message without a payload, together with more of its `fields` that are already encoded.

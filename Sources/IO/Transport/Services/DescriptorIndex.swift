@@ -5,7 +5,6 @@
 struct DescriptorIndex: Sendable {
   /// A file, as returned by reflection.
   struct File: Sendable {
-    let name: String
     let bytes: [UInt8]
     let dependencies: [String]
   }
@@ -69,7 +68,7 @@ struct DescriptorIndex: Sendable {
       default: break
       }
     }
-    files[name] = File(name: name, bytes: bytes, dependencies: dependencies)
+    files[name] = File(bytes: bytes, dependencies: dependencies)
   }
 
   private mutating func addMessage(_ bytes: ArraySlice<UInt8>, in scope: String, _ file: String) {

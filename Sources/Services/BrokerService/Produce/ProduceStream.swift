@@ -10,7 +10,6 @@ internal import Transport
 /// A request is begun once the previous one is on its way, where `ForwardWindow` keeps the order. Small ones for the same
 /// partition share a `StreamBatch` until then, or until the tick ends. Belongs to the call's loop.
 final class ProduceStream: StreamHandler, DeferredWork {
-  private typealias API = NewswireV1
   private enum Slot {
     /// In progress, with roughly this many bytes of records.
     case underWay(Int)

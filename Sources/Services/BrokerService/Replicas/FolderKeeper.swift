@@ -75,7 +75,7 @@ final class FolderKeeper {
     }
   }
 
-  /// Deletes a replica's folder. It is marked at once, so that a restart does not take it for an unknown replica.
+  /// Deletes a replica's folder. It is marked first, so that a restart does not take it for an unknown replica.
   func delete(_ place: TopicPartition, completion: @escaping (Result<Void, LogFailure>) -> Void) {
     unmarked.append((place, completion))
     markNext()
@@ -90,21 +90,17 @@ final class FolderKeeper {
     } completion: { [self] _ in
       isMarking = false
       // If marking has failed, deleting tells why.
-      for (place, completion) in next {
-        remove({ folder throws(LogFailure) in try folder.delete(place) }, completion: completion)
-      }
+      for (place, completion) in next { deleteInTurn(place, completion) }
       markNext()
     }
   }
 
-  /// Runs `work`, which removes a replica, in its turn.
-  func remove(
-    _ work: @escaping @Sendable (LogFolder) throws(LogFailure) -> Void,
-    completion: @escaping (Result<Void, LogFailure>) -> Void
-  ) {
+  private func deleteInTurn(_ place: TopicPartition, _ completion: @escaping (Result<Void, LogFailure>) -> Void) {
     deletions.add { [self] done in
       guard !isClosed else { return done() }
-      run(work) { outcome in
+      run { folder throws(LogFailure) in
+        try folder.delete(place)
+      } completion: { outcome in
         done()
         completion(outcome)
       }

@@ -138,7 +138,7 @@ final class ReplicaDirectory: DiskKnowledge {
 
   private func putAside(_ place: TopicPartition, in id: UUID128) {
     guard let keeper = keepers[id] else { return }
-    keeper.remove { folder throws(LogFailure) in
+    keeper.run { folder throws(LogFailure) in
       try folder.putAsideUnknown(place)
     } completion: { [weak self, logger] outcome in
       self?.handle(.removed(place, folder: id))

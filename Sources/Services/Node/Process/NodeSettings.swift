@@ -52,7 +52,7 @@ public enum NodeKeys {
   public static let loops = ConfigurationKey(
     "loops", .integer(0...256), default: "0",
     meaning: "The number of event loops, each with its own thread. 0: one for every two cores that the process may "
-      + "run on. A container's CPU quota does not count.")
+      + "run on. Set it if a CPU quota allows fewer.")
 
   /// The address that serves metrics.
   public static func metricsAddress(port: Int) -> ConfigurationKey<Endpoint> {
@@ -129,7 +129,7 @@ public enum NodeKeys {
     }
   }
 
-  /// The configured listeners. Throws if two have the same name, or one cannot be bound.
+  /// The configured listeners. Throws if two have the same name, or an address is not numeric.
   static func listeners(
     _ configuration: Configuration, _ key: ConfigurationRecords
   ) throws(ConfigurationError) -> [ListenerSettings] {

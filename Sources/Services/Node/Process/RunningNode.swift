@@ -23,7 +23,6 @@ struct RunningNode: Sendable {
   /// The time for handing over to other nodes, however short the grace for running calls is.
   private static let leaveMin = Duration.seconds(3)
 
-  private let kind: NodeKind
   /// The environment passed to the service.
   let environment: NodeEnvironment
   private let service: any NodeService
@@ -37,7 +36,6 @@ struct RunningNode: Sendable {
     _ kind: NodeKind, _ configuration: Configuration, _ listenersKey: ConfigurationRecords,
     _ metricsKey: ConfigurationKey<Endpoint>, _ logger: Logger
   ) async throws {
-    self.kind = kind
     let (wishes, wish) = AsyncStream<Wish>.makeStream(bufferingPolicy: .bufferingNewest(16))
     self.wishes = wishes
     self.wish = wish
