@@ -244,20 +244,6 @@ struct SegmentedLogTests {
     }
   }
 
-  @Test("what was written while the clock was a year ahead expires as if it had been written when that ended")
-  func retentionAfterAWrongClock() throws {
-    let host = try SimulatedHost(LogConfiguration(segmentBytesMax: batch().count, retentionAge: .seconds(10)))
-    let now = host.now
-    host.now = now.advanced(365 * 86_400_000)
-    for _ in 0..<2 { try host.append(batch(timestamp: host.now.rawValue)) }
-    try host.perform()
-    for (time, start) in [(0, 0), (10_001, 1), (20_002, 2)] as [(Int64, Int64)] {
-      host.ask { log, effects in log.applyRetention(now: now.advanced(time), highWatermark: Offset(2), into: &effects) }
-      try host.perform()
-      #expect(host.log.logStartOffset == Offset(start))
-    }
-  }
-
   @Test("leader epochs tell where each ended", arguments: [false, true])
   func leaderEpochs(afterRestart: Bool) throws {
     let host = try SimulatedHost(LogConfiguration(segmentBytesMax: 200))

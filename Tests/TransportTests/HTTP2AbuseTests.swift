@@ -76,6 +76,15 @@ struct HTTP2AbuseTests {
     #expect(goAway(server(), frames) == [Self.calm])
   }
 
+  @Test("bears any number of calls that are given up after a wait")
+  func timeouts() {
+    let rounds = (0..<6).flatMap { round in
+      let streams = (0..<500).map { UInt32(1000 * round + 2 * $0 + 1) }
+      return [streams.flatMap { RawFrame.request($0) }, streams.flatMap(RawFrame.reset)]
+    }
+    #expect(goAway(server(), rounds, interval: 100_000_000).isEmpty)
+  }
+
   @Test("bears resets at a rate that callers have")
   func slowResets() {
     let frames = (0..<3000).map(RawFrame.requestAndReset)

@@ -18,7 +18,6 @@ extension SegmentedLog {
   /// If all records in the active segment have expired, it is closed first so that it can be deleted too.
   public mutating func applyRetention(now: Timestamp, highWatermark: Offset, into effects: inout [LogEffect]) {
     guard state == .open else { return }
-    redateFuture(now: now)
     if isUndatedForLong(now: now) { roll(now: now, into: &effects) }
     let closedCount = expiredCount(now: now, highWatermark: highWatermark)
     guard closedCount > 0 else { return }
@@ -27,27 +26,17 @@ extension SegmentedLog {
     removeSegmentsBeforeStart(into: &effects)
   }
 
-  /// Takes segments from the future as created now. They would not age until then.
-  mutating func redateFuture(now: Timestamp) {
-    for index in segments.indices where segments[index].createdAt.isFarAhead(of: now) {
-      segments[index].createdAt = now
-    }
-  }
-
-  /// The time from which a segment's age counts: that of its newest record, or without a credible timestamp when it was
-  /// closed. Nil if it has none and is still active.
-  func agedFrom(segmentAt index: Int, now: Timestamp) -> Timestamp? {
-    if let newest = segments[index].newest?.timestamp, newest.rawValue >= 0, !newest.isFarAhead(of: now) {
-      return newest
-    }
+  /// The time from which a segment's age counts: that of its newest record, or without timestamps when it was closed.
+  /// Nil if it has none and is still active.
+  func agedFrom(segmentAt index: Int) -> Timestamp? {
+    if let newest = segments[index].newest?.timestamp, newest.rawValue >= 0 { return newest }
     return index + 1 < segments.count ? segments[index + 1].createdAt : nil
   }
 
   /// True if the active segment has to be closed for its records to begin to age.
   private func isUndatedForLong(now: Timestamp) -> Bool {
     let active = segments.count - 1
-    guard let retention = configuration.retentionAge, end.position > 0, agedFrom(segmentAt: active, now: now) == nil
-    else {
+    guard let retention = configuration.retentionAge, end.position > 0, agedFrom(segmentAt: active) == nil else {
       return false
     }
     return now.rawValue &- segments[active].createdAt.rawValue >= min(retention, configuration.rollAge).milliseconds
@@ -61,7 +50,7 @@ extension SegmentedLog {
       let isActive = index == segments.count - 1
       let segmentEnd = isActive ? end.offset : segments[index + 1].base
       guard segmentEnd <= highWatermark, segments[index].sizeInBytes > 0 || !isActive else { break }
-      let age = agedFrom(segmentAt: index, now: now) ?? now
+      let age = agedFrom(segmentAt: index) ?? now
       let isTooOld = configuration.retentionAge.map { now.rawValue &- age.rawValue > $0.milliseconds } ?? false
       left -= segments[index].sizeInBytes
       let isTooMuch = configuration.retentionBytes.map { left >= $0 } ?? false
@@ -157,9 +146,4 @@ extension SegmentedLog {
       checksums: SegmentChecksums())
     begin(UnwrittenCut(point: point, isNewSegment: reused == nil, isRestart: true), into: &effects)
   }
-}
-
-extension Timestamp {
-  /// True if this was dated by a clock that was wrong. Records may be an hour ahead of their leader.
-  fileprivate func isFarAhead(of now: Timestamp) -> Bool { rawValue > now.rawValue &+ 2 * 3_600_000 }
 }

@@ -114,7 +114,7 @@ extension SegmentedLog {
       let clean = min(max(cleaned.cleanedEnd, segment.base), next.base)
       if clean < next.base {
         // All records in the segment are older than the next segment.
-        guard max(now.rawValue &- next.createdAt.rawValue, 0) >= rules.lagMin.milliseconds else { break }
+        guard now.rawValue &- next.createdAt.rawValue >= rules.lagMin.milliseconds else { break }
         oldest = oldest ?? segment.createdAt
       }
       let part = Double(next.base - clean) / Double(next.base - segment.base)
@@ -148,7 +148,7 @@ extension SegmentedLog {
     let parts = segments.indices.dropLast().filter { segments[$0].base < end }.map { index in
       CompactionPlan.Part(
         extent: extent(ofSegmentAt: index), createdAt: segments[index].createdAt,
-        agedFrom: agedFrom(segmentAt: index, now: now) ?? now)
+        agedFrom: agedFrom(segmentAt: index) ?? now)
     }
     plannedCleaning = cleaned.lastCleaning + UInt32(parts.count)
     return CompactionPlan(
@@ -161,9 +161,7 @@ extension SegmentedLog {
 
   /// Closes the active segment of a compacted log once it is overfull or old enough, even if nothing is being appended.
   public mutating func rollForCompaction(now: Timestamp, into effects: inout [LogEffect]) {
-    guard state == .open, configuration.compaction != nil else { return }
-    redateFuture(now: now)
-    guard end.position > 0 else { return }
+    guard state == .open, configuration.compaction != nil, end.position > 0 else { return }
     let age = now.rawValue &- segments[segments.count - 1].createdAt.rawValue
     guard end.position > configuration.segmentBytesMax || age >= configuration.rollAge.milliseconds else { return }
     roll(now: now, into: &effects)

@@ -20,6 +20,9 @@ struct AbuseLimits: Sendable {
 
 /// Checks a peer's frames against the rate limits.
 struct AbuseGuard {
+  /// A call that is cancelled after this long does not count as a reset. The limit of streams bounds their rate.
+  static let fairWait = Duration.milliseconds(100)
+
   /// The kinds of frames that are limited.
   enum Kind: Int, CaseIterable {
     case reset, ping, settings, empty

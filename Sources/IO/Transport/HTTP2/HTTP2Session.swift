@@ -389,6 +389,7 @@ extension HTTP2Session {
   func requestBegan(_ id: Int32) {
     let stream = takeStream()
     stream.begin(id: id)
+    stream.beganAt = now
     openStreams += 1
     nghttp2_session_set_stream_user_data(nghttp2, id, Unmanaged.passUnretained(stream).toOpaque())
   }
@@ -425,7 +426,10 @@ extension HTTP2Session {
       if let stream { headersReceived(frame, stream, isEnd) }
     case NGHTTP2_RST_STREAM.rawValue:
       // A peer that has waited for a response gains nothing over ordinary calls. It is how a live stream is ended.
-      if let stream, !stream.isAnswerSent, !stream.hasSentData { count(.reset, "resets of streams") }
+      guard let stream, !stream.isAnswerSent, !stream.hasSentData, now - stream.beganAt < AbuseGuard.fairWait else {
+        return
+      }
+      count(.reset, "resets of streams")
     case NGHTTP2_PING.rawValue: pingReceived(frame)
     case NGHTTP2_SETTINGS.rawValue:
       if header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 {
@@ -510,7 +514,8 @@ extension HTTP2Session {
   }
 
   private func requestReceived(_ stream: HTTP2Stream) {
-    guard stream.admitHeaders(), openStreams <= limits.streamsMax else { return stream.refuse() }
+    // nghttp2 passes on new streams until the last GOAWAY has been sent, which calls them unprocessed.
+    guard stream.admitHeaders(), openStreams <= limits.streamsMax, !isDraining else { return stream.refuse() }
     delegate?.requestReceived(stream, headers: stream.incoming)
   }
 

@@ -1,5 +1,6 @@
 import Bytes
 import CNghttp2
+import Model
 
 /// An HTTP/2 stream, which carries one call. Belongs to the connection's loop.
 ///
@@ -27,6 +28,8 @@ final class HTTP2Stream {
   private(set) var id: Int32 = 0
   /// Incremented whenever a stream begins or ends.
   private(set) var generation: UInt32 = 0
+  /// Server: when the request began.
+  var beganAt = Instant(0)
   /// Receives the stream's events. On a server, it is kept and reused for the object's next stream.
   var handler: (any HTTP2StreamHandler)?
 

@@ -12,6 +12,8 @@ func makeSession(_ role: HTTP2Role, _ memory: SessionMemory) -> OpaquePointer {
   nghttp2_option_new(&option)
   nghttp2_option_set_no_auto_window_update(option, 1)
   nghttp2_option_set_no_closed_streams(option, 1)
+  // gRPC's clients send metadata as it is given to them.
+  nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(option, 1)
   // Disable nghttp2's own limit on resets, which would use a different error code.
   nghttp2_option_set_stream_reset_rate_limit(option, .max, .max)
   var session: OpaquePointer?
