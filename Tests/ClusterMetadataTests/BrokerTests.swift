@@ -91,6 +91,18 @@ struct BrokerTests {
     #expect(cluster.refusal(.brokerHeartbeat(old))?.reason == .fencedBrokerEpoch)
   }
 
+  @Test("a heartbeat that comes just in time does not put off the end of another lease")
+  func neighbouringLeases() throws {
+    var cluster = try Cluster(brokers: 2)
+    try cluster.pass(.milliseconds(100), alive: [2])
+    try cluster.pass(.milliseconds(3900))
+    cluster.now = cluster.now + .milliseconds(800)
+    try cluster.heartbeat(1)
+    cluster.handle(.timeElapsed)
+    try cluster.pass(.milliseconds(300))
+    #expect(cluster.image.brokers.map(\.availability) == [.active, .fenced])
+  }
+
   @Test("a clone at another address does not displace a live broker")
   func clone() throws {
     var cluster = try Cluster(brokers: 1)

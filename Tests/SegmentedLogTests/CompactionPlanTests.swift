@@ -37,6 +37,11 @@ struct CompactionPlanTests {
     CompactionTests.configuration(segmentBytes: 300, lagMin: lagMin, lagMax: lagMax, ratio: ratio)
   }
 
+  @Test("segments that a wrong clock has dated in the future are cleaned")
+  func future() throws {
+    #expect(isDue(try log(Self.rules(), segments: 6), after: .seconds(-365 * 86_400)))
+  }
+
   @Test("a log whose policy is to delete is never cleaned")
   func notCompacted() throws {
     let host = try log(Self.rules(), segments: 6)

@@ -9,7 +9,7 @@ struct ActiveMetadata: Sendable {
   private var suspicions = Suspicions()
   private var rollCall = RollCall()
   private var balance: Balance
-  /// When deadlines were last looked at.
+  /// When no deadline had been missed last.
   private var awakeAt: Instant
   /// Replies ordered by the offset up to which records must be committed before they are sent.
   private var parked: [ParkedAnswer] = []
@@ -74,6 +74,7 @@ struct ActiveMetadata: Sendable {
     _ request: MetadataRequest, _ token: RequestToken, committedEnd: MetadataOffset, at now: Instant,
     into effects: inout [ClusterMetadata.Effect]
   ) {
+    noteAwake(at: now)
     var answer: Result<MetadataReply, Refusal>
     do throws(Refusal) {
       answer = .success(try reply(to: request, at: now))
@@ -218,6 +219,7 @@ extension ActiveMetadata {
     _ process: RegisteredProcess, _ finding: ProbeFinding, at now: Instant,
     into effects: inout [ClusterMetadata.Effect]
   ) {
+    noteAwake(at: now)
     let isDead =
       switch finding {
       case .refused: true
@@ -256,6 +258,11 @@ extension ActiveMetadata {
       draft.changeAvailability(of: brokers, to: .fenced)
       for id in coordinators { draft.changeLiveness(of: id, to: false) }
     }
+  }
+
+  /// Keeps the warning for a lease that becomes the next one from counting as missed.
+  private mutating func noteAwake(at now: Instant) {
+    if let deadline = nextDeadline, now < deadline { awakeAt = now }
   }
 
   /// After a pause of this process, gives every live node another lease: their heartbeats may not have been read yet.

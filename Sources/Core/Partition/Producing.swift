@@ -153,8 +153,8 @@ extension Partition {
     }
     for batch in request.batches {
       if let refusal = objection(to: batch) { throw refusal }
-      // A group coordinator whose clock is wrong must still be able to serve its groups.
-      if request.writerEpoch == nil { try checkTimestamp(of: batch, at: now) }
+      // A group coordinator whose clock is hours ahead can still serve its groups. With days, it would expire their offsets.
+      try checkTimestamp(of: batch, at: now, aheadMax: Self.timestampAheadMax * (request.writerEpoch == nil ? 1 : 24))
     }
   }
 
@@ -183,9 +183,9 @@ extension Partition {
     return nil
   }
 
-  private func checkTimestamp(of batch: RecordBatchHeader, at now: Timestamp) throws(Refusal) {
+  private func checkTimestamp(of batch: RecordBatchHeader, at now: Timestamp, aheadMax: Int64) throws(Refusal) {
     let newest = batch.maxTimestamp.rawValue
-    if configuration.timestampType == .createTime, newest > now.rawValue &+ Self.timestampAheadMax {
+    if configuration.timestampType == .createTime, newest > now.rawValue &+ aheadMax {
       throw Refusal(
         .invalidRequest,
         "a record for \(name) has the timestamp \(newest), more than an hour ahead of the broker's clock (\(now))",

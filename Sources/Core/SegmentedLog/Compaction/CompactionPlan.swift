@@ -113,8 +113,8 @@ extension SegmentedLog {
       guard next.base <= limit, next.base <= writtenEnd.segment.base else { break }
       let clean = min(max(cleaned.cleanedEnd, segment.base), next.base)
       if clean < next.base {
-        // All records in the segment are older than the next segment.
-        guard now.rawValue &- next.createdAt.rawValue >= rules.lagMin.milliseconds else { break }
+        // All records in the segment are older than the next segment, which a wrong clock may have dated in the future.
+        guard max(now.rawValue &- next.createdAt.rawValue, 0) >= rules.lagMin.milliseconds else { break }
         oldest = oldest ?? segment.createdAt
       }
       let part = Double(next.base - clean) / Double(next.base - segment.base)

@@ -478,7 +478,7 @@ final class LocalPartition {
       return
     }
     lane.logger.once(
-      key: "compaction \(folder) \(failure.reason)", .warning, "log not compacted",
+      key: "compaction \(logKey(of: failure))", .warning, "log not compacted",
       ["partition": "\(place)", "cause": "\(failure)"])
   }
 
@@ -496,6 +496,14 @@ final class LocalPartition {
     }
   }
 
+  /// What makes a failure worth its own line in the log. Those of a disk concern all its logs.
+  private func logKey(of failure: LogFailure) -> String {
+    switch failure {
+    case .diskFull, .outOfDescriptors: "\(folder) \(failure.reason)"
+    default: failure.reason == .diskFailed ? "\(failure)" : "\(place) \(failure)"
+    }
+  }
+
   /// Turns a failure of the log into a refusal for callers. Lasting failures are reported to the coordinator.
   func refusal(_ failure: LogFailure) -> Refusal {
     if case .deleted(let offset) = failure { return outOfRange(offset) }
@@ -503,10 +511,8 @@ final class LocalPartition {
     // That is back-pressure, and no error of the log.
     if case .overloaded = failure { return failure.refusal(state.name) }
     lane.metrics.logErrors.add()
-    // One error of a disk fails all its logs, and so does a lack of space.
-    let cause = failure.isPassing ? "\(folder) \(failure.reason)" : "\(place) \(failure)"
-    let key = failure.reason == .diskFailed ? "log \(failure)" : "log \(cause)"
-    lane.logger.once(key: key, .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
+    lane.logger.once(
+      key: "log \(logKey(of: failure))", .error, "log failed", ["partition": "\(place)", "cause": "\(failure)"])
     let refusal = failure.refusal(state.name)
     switch failure {
     case .disk: lane.health.failed(folder, failure)

@@ -42,7 +42,7 @@ final class ShardHost {
   private let loads: LoadNumbers
 
   /// The pause before loading again, and a longer one once that has failed for `startPatience`: each attempt writes a fence.
-  private static let reloadAfter = (first: Duration.milliseconds(200), later: Duration.seconds(2))
+  private static let reloadAfter = (first: Duration.milliseconds(200), later: Duration.seconds(1))
   /// A timer that is later than this shows a pause of the process.
   private static let latenessMax = Duration.milliseconds(500)
   /// How long loading may fail at first without a warning: brokers may still be starting, or creating the log.
