@@ -163,8 +163,10 @@ def test_records_flow_while_the_coordinator_is_away_and_its_topics_are_there_aga
 
 def test_a_node_that_has_reached_no_coordinator_sends_its_watchers_away(cluster):
     def is_sent_away():
+        # grpcio hardly gets on with a handshake while its calls fail at once.
+        watch = cluster.metadata("group-coordinator").WatchTopics
         with pytest.raises(grpc.RpcError) as caught:
-            next(cluster.metadata("group-coordinator").WatchTopics(metadata.WatchTopicsRequest(), timeout=5))
+            next(watch(metadata.WatchTopicsRequest(), timeout=5, wait_for_ready=True))
         return stubs.reason(caught.value) == "COORDINATOR_NOT_AVAILABLE"
 
     suspend(cluster.pid("coordinator-1"))
@@ -308,7 +310,7 @@ def test_a_restart_during_a_topics_deletion_keeps_nothing_of_it(tmp_path):
     with Cluster(tmp_path / "cluster") as cluster:
         name = str(uuid.UUID(bytes=cluster.create_topic("doomed", 2000).topic_id))
         until("all logs", lambda: len(list(folder.glob(f"{name}-*/manifest"))) == 2000, 60)
-        assert cluster.run("topics", "delete", "doomed", "--yes").returncode == 0
+        assert cluster.run("topics", "delete", "doomed").returncode == 0
         until("all to be marked", lambda: not list(folder.glob(f"{name}-*[0-9]")))
         assert list(folder.glob(f"{name}-*.deleted")), "they were deleted too fast for this test"
         cluster.restart("broker-1")
