@@ -109,6 +109,25 @@ extension MoveTests {
     #expect(try drain(&cluster, 1).stuckCount == 1)
   }
 
+  @Test("a drain whose new place is full goes on only where there is room", arguments: [(10, 2), (1000, 3)])
+  func drainNeedsRoom(roomBytes: Int, target: Int32) throws {
+    var cluster = try Cluster(brokers: 3, policy: quiet())
+    try cluster.create("orders", assignments: [[1]])
+    _ = try drain(&cluster, 1)
+    let (sizes, brokers) = ([try cluster.place("orders", 0): 100], cluster.image.brokers)
+    for _ in 0..<30 {
+      for broker in brokers {
+        let faults = FolderFaults(full: broker.id == BrokerID(2) ? Set(broker.registration.folders) : [])
+        let heartbeat = BrokerHeartbeat(
+          id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset, folderFaults: faults,
+          sizes: sizes, roomBytes: roomBytes)
+        try cluster.ask(.brokerHeartbeat(heartbeat))
+      }
+      try cluster.pass(.seconds(1))
+    }
+    #expect(try state(cluster).target == ids(target))
+  }
+
   @Test("a drain avoids the rack of a replica whose broker is down")
   func drainKnowsAllRacks() throws {
     var cluster = try Cluster(brokers: 1, policy: quiet())

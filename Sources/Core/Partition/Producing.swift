@@ -153,8 +153,8 @@ extension Partition {
     }
     for batch in request.batches {
       if let refusal = objection(to: batch) { throw refusal }
-      // A group coordinator whose clock is hours ahead can still serve its groups. With days, it would expire their offsets.
-      try checkTimestamp(of: batch, at: now, aheadMax: Self.timestampAheadMax * (request.writerEpoch == nil ? 1 : 24))
+      // A group coordinator whose clock is hours ahead can still serve its groups. With days, it could expire all offsets.
+      try checkTimestamp(of: batch, at: now, isInternal: request.writerEpoch != nil)
     }
   }
 
@@ -183,12 +183,13 @@ extension Partition {
     return nil
   }
 
-  private func checkTimestamp(of batch: RecordBatchHeader, at now: Timestamp, aheadMax: Int64) throws(Refusal) {
+  private func checkTimestamp(of batch: RecordBatchHeader, at now: Timestamp, isInternal: Bool) throws(Refusal) {
+    let (aheadMax, words) = isInternal ? (24 * Self.timestampAheadMax, "a day") : (Self.timestampAheadMax, "an hour")
     let newest = batch.maxTimestamp.rawValue
     if configuration.timestampType == .createTime, newest > now.rawValue &+ aheadMax {
       throw Refusal(
         .invalidRequest,
-        "a record for \(name) has the timestamp \(newest), more than an hour ahead of the broker's clock (\(now))",
+        "a record for \(name) has the timestamp \(newest), more than \(words) ahead of the broker's clock (\(now))",
         field: "timestamp_ms")
     }
   }

@@ -137,11 +137,14 @@ extension Draft {
           && (lost.contains(id) || isLost(id, state))
           && drained.contains { state.hasReplica(on: $0) && !state.target.contains($0) }
       }
+      let brokers = image.brokers.map(\.id)
       // Any place is better than a broker that is gone.
-      let brokers = lost.contains(id) ? [] : image.brokers.map(\.id)
+      let isGone = image.broker(id).map { $0.availability != .active || !$0.mayHavePlace } ?? true
       plan(waiting) { place, state, placement in
         let tight = brokers.filter { !state.hasReplica(on: $0) && !disks.hasRoom(for: place, on: $0) }
-        return placement.replacement(for: id, in: state.target, besides: state.replicas.map(\.broker), avoiding: tight)
+        let holders = state.replicas.map(\.broker)
+        return placement.replacement(for: id, in: state.target, besides: holders, avoiding: tight)
+          ?? (isGone ? placement.replacement(for: id, in: state.target, besides: holders) : nil)
       }
     }
   }

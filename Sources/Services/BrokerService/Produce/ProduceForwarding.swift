@@ -28,6 +28,8 @@ struct ProduceForwarding: Sendable {
   var doubt: Latch
   /// Set once this broker is stopping.
   let stopping: Latch
+  /// Set once nobody waits for the outcome.
+  var abandoned: Latch?
 
   var place: TopicPartition { topic.place(writes[0].partition) }
   private var isNumbered: Bool { writes[0].isNumbered }
@@ -116,6 +118,7 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
+    if abandoned?.isSet == true { return false }
     // The leader slows down its own clients instead of refusing them, but not a broker. An attempt that runs out of time
     // would turn the refusal into doubt.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }

@@ -73,6 +73,8 @@ final class ProduceOperation {
   private var answeredParts: Set<Int> = []
   /// The node that has answered, if it is another one.
   private var answeredBy: String?
+  /// Set when the call ends unanswered. Nil unless it has been forwarded.
+  private var abandoned: Latch?
   /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
   private var isHandOverAwaited = false
   /// Keeps the order of the stream's writes.
@@ -114,7 +116,7 @@ final class ProduceOperation {
     isHandOverAwaited = window != nil
     tickets = window == nil ? nil : [:]
     arrived = loop.now
-    answeredBy = nil
+    (answeredBy, abandoned) = (nil, nil)
     parts.removeAll(keepingCapacity: parts.count <= 1)
   }
 
@@ -391,10 +393,15 @@ final class ProduceOperation {
   /// `isInDoubt` means that the records may already be in a log.
   private func forward(_ parts: [Part], isInDoubt: Bool = false) {
     let first = parts[0]
+    if case .call(let call) = caller, abandoned == nil {
+      let latch = Latch()
+      abandoned = latch
+      call.onCancel = { _ in latch.set() }
+    }
     let forwarding = ProduceForwarding(
       calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
       leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
-      stopping: lane.stopping)
+      stopping: lane.stopping, abandoned: abandoned)
     tickets?[first.index] = window?.enter(first.place, first.producer)
     FirstAttempt.begin(forwarding, on: lane) { outcomes in
       for (part, outcome) in zip(parts, outcomes) { part.operation.forwarded(part.index, outcome) }
