@@ -78,9 +78,13 @@ struct MetadataRequests: Sendable {
   private func ask<Answer: Sendable>(
     _ request: MetadataRequest, _ answer: @escaping @Sendable (MetadataReply) -> Answer?
   ) async throws -> Answer {
-    let reply = try await withCheckedThrowingContinuation { continuation in
-      host.execute { host in
-        host.submit(request) { continuation.resume(with: $0.mapError { $0 as any Error }) }
+    let reply: MetadataReply = try await withCancellationLatch { givenUp in
+      try await withCheckedThrowingContinuation { continuation in
+        host.execute { host in
+          // Requests whose callers have gone could pile up without bound, ahead of the nodes' heartbeats.
+          guard !givenUp.isSet else { return continuation.resume(throwing: CancellationError()) }
+          host.submit(request) { continuation.resume(with: $0.mapError { $0 as any Error }) }
+        }
       }
     }
     guard let answer = answer(reply) else { preconditionFailure("a reply of another request: \(reply)") }

@@ -254,9 +254,10 @@ extension PartitionLog {
 
   /// Searches the disk on the reading thread. The result is nil if there is nothing below the limit after all.
   ///
-  /// The batches' checksums have been verified, and the batches are in memory or the page cache afterwards.
+  /// The batches' checksums have been verified, and the batches are in memory or the page cache afterwards. Fails with
+  /// `closed` if `givenUp` is set before its turn.
   public func look(
-    up search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
+    up search: BatchLookUp, unless givenUp: Latch? = nil, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     let layout = log.layout
     let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
@@ -264,7 +265,8 @@ extension PartitionLog {
     // The first batch may be larger than what was asked for.
     let room = buffers.take(bytesMax...(bytesMax < Self.smallLookUpBytes ? 4 * Self.smallLookUpBytes : .max))
     look { (files) throws(LogFailure) in
-      try LookedUp(search, in: files, readingInto: room)
+      if givenUp?.isSet == true { throw .closed }
+      return try LookedUp(search, in: files, readingInto: room)
     } completion: { [weak self] result in
       if let room { buffers.shrink(room, to: (try? result.get())?.read?.batches.slice?.count ?? 0) }
       switch (result, self) {

@@ -52,7 +52,9 @@ final class BrokerCalls: Sendable {
     router.unary(API.Broker.fetch) { [self] request, call in FetchOperation(call, self).start(request) }
     router.unary(API.Broker.listOffsets) { [self] request, context in try await listOffsets(request, context) }
     router.unary(API.Broker.deleteRecords) { [self] request, context in try await deleteRecords(request, context) }
-    router.unary(API.Broker.describeLogs) { [self] request, context in try await describeLogs(request, context) }
+    router.unary(API.Broker.describeLogs, isCostly: true) { [self] request, context in
+      try await describeLogs(request, context)
+    }
     router.unary(API.Broker.allocateProducer) { [self] request, context in
       guard request.transactionalID.isEmpty else {
         throw Refusal(.unsupported, "transactions are not supported yet", field: "transactional_id")

@@ -46,6 +46,7 @@ struct SumOfRecords: Sendable {
       let start = try await start(on: lanes)
       sum.reached(start)
       while sum.end < range.upperBound, sum.bytes < bytesMax {
+        try Task.checkCancellation()
         let bytes = min(Self.pieceBytes, bytesMax - sum.bytes)
         guard let piece = try await piece(from: sum.end, bytesMax: bytes, on: lanes) else {
           // Retention may have deleted the beginning meanwhile.

@@ -43,6 +43,8 @@ final class ConsumeCursor {
   private var lostSince: Instant?
   private var hasAnswered = false
   private var isClosed = false
+  /// Tells a waiting search by time the same.
+  private var givenUp: Latch?
   /// Watches which replica should be read.
   private var watch: Int?
   /// True if the next step has to switch to another replica.
@@ -141,8 +143,9 @@ final class ConsumeCursor {
   }
 
   private func openHere(_ choice: Choice) {
+    if case .timestamp = start { givenUp = Latch() }
     LocalSource.open(
-      place, at: start, leaderEpoch: leaderEpoch, previousEnd: end, wishes, lanes: calls.lanes,
+      place, at: start, leaderEpoch: leaderEpoch, previousEnd: end, wishes, unless: givenUp, lanes: calls.lanes,
       loop: context.loop, wake: { [weak self] in self?.wake() }
     ) { [weak self] result in
       guard let self, !isClosed else {
@@ -176,6 +179,7 @@ final class ConsumeCursor {
 
   func close() {
     isClosed = true
+    givenUp?.set()
     leaveSource()
   }
 

@@ -34,7 +34,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
   /// Opens the replica of `place` for a caller on `loop`. `wake` and `completion` are called there.
   static func open(
     _ place: TopicPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, previousEnd: Offset?,
-    _ wishes: ReadWishes, lanes: BrokerLanes, loop: EventLoop, wake: @escaping () -> Void,
+    _ wishes: ReadWishes, unless givenUp: Latch?, lanes: BrokerLanes, loop: EventLoop, wake: @escaping () -> Void,
     completion: @escaping (Result<LocalSource, Refusal>) -> Void
   ) {
     let callbacks = LoopBound((wake, completion), on: loop)
@@ -47,7 +47,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
       do throws(Refusal) {
         PartitionReader.open(
           try lane.partition(place), at: start, leaderEpoch: leaderEpoch, previousEnd: previousEnd, wishes,
-          wake: { if loop.isCurrent { waking() } else { loop.execute(waking) } }, completion: done)
+          unless: givenUp, wake: { if loop.isCurrent { waking() } else { loop.execute(waking) } }, completion: done)
       } catch {
         done(.failure(error))
       }

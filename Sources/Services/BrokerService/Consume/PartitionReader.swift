@@ -90,6 +90,8 @@ final class PartitionReader {
     self?.wake()
   }
   private var isCancelled = false
+  /// Tells the reading thread the same. Nil until that has been needed.
+  private var givenUp: Latch?
 
   private init(
     _ partition: LocalPartition, from position: Offset, until end: Offset?, _ wishes: ReadWishes,
@@ -104,10 +106,11 @@ final class PartitionReader {
     readIn = partition.state.visible?.epoch
   }
 
-  /// Finds the start position. `previousEnd` is the end that an earlier reader of the same call had.
+  /// Finds the start position. `previousEnd` is the end that an earlier reader of the same call had. A search by time
+  /// is left out if `givenUp` is set before its turn.
   static func open(
     _ partition: LocalPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, previousEnd: Offset?,
-    _ wishes: ReadWishes, wake: @escaping () -> Void,
+    _ wishes: ReadWishes, unless givenUp: Latch?, wake: @escaping () -> Void,
     completion: @escaping (Result<PartitionReader, Refusal>) -> Void
   ) {
     let log = partition.log
@@ -128,7 +131,7 @@ final class PartitionReader {
         if let refusal = partition.state.divergence(of: leaderEpoch, before: offset, in: log.epochs) { throw refusal }
         partition.bounds(from: offset, mayFollow: wishes.mayFollow) { completion($0.map { _ in make(offset) }) }
       case .timestamp(let time):
-        log.offset(atOrAfter: time, below: bounds.limit) { found in
+        log.offset(atOrAfter: time, below: bounds.limit, unless: givenUp) { found in
           switch found {
           case .success(let found): completion(.success(make(found?.offset ?? bounds.limit)))
           case .failure(let failure): completion(.failure(partition.refusal(failure)))
@@ -192,6 +195,7 @@ final class PartitionReader {
   /// Stops reading.
   func cancel() {
     isCancelled = true
+    givenUp?.set()
     dropPrepared()
     partition.readAhead.note(self, holds: 0, at: partition.loop.now)
     waiter.take()?.cancel()
@@ -226,7 +230,8 @@ final class PartitionReader {
   }
 
   private func look(up search: BatchLookUp, _ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
-    partition.log.look(up: search) { [self] result in
+    givenUp = givenUp ?? Latch()
+    partition.log.look(up: search, unless: givenUp) { [self] result in
       guard !isCancelled else { return }
       switch result {
       case .success(let read?): take(read, bytesMax, completion)

@@ -393,11 +393,8 @@ final class ProduceOperation {
   /// `isInDoubt` means that the records may already be in a log.
   private func forward(_ parts: [Part], isInDoubt: Bool = false) {
     let first = parts[0]
-    if case .call(let call) = caller, abandoned == nil {
-      let latch = Latch()
-      abandoned = latch
-      call.onCancel = { _ in latch.set() }
-    }
+    // Without acknowledgements, nobody waits from the start.
+    if abandoned == nil, acks != .none { abandoned = watchCaller() }
     let forwarding = ProduceForwarding(
       calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
       leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
@@ -405,6 +402,17 @@ final class ProduceOperation {
     tickets?[first.index] = window?.enter(first.place, first.producer)
     FirstAttempt.begin(forwarding, on: lane) { outcomes in
       for (part, outcome) in zip(parts, outcomes) { part.operation.forwarded(part.index, outcome) }
+    }
+  }
+
+  private func watchCaller() -> Latch? {
+    switch caller {
+    case .call(let call):
+      let latch = Latch()
+      call.onCancel = { _ in latch.set() }
+      return latch
+    case .stream(let stream, _), .unordered(let stream, _): return stream.ended
+    case nil: return nil
     }
   }
 

@@ -57,6 +57,8 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private var isPaused = false
   private var callerIsDone = false
   private(set) var isOver = false
+  /// The same for requests that are being forwarded.
+  let ended = Latch()
   private var ending: Int?
   private let window = ForwardWindow(send: ProduceOperation.sendInTurn)
 
@@ -236,6 +238,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
   private func close() {
     isOver = true
+    ended.set()
     // Batches for this broker that only wait for the end of the tick are written, as larger requests have been.
     beginNext()
     (waiting, open, slots) = ([], [:], [])
