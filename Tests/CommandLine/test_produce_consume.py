@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from Harness.cluster import until
+from Harness.cluster import suspend, until
 
 pytestmark = pytest.mark.timed
 
@@ -225,6 +225,19 @@ def test_ctrl_c_writes_what_a_producer_has_read(begin, newswire, topic):
     assert producer.stdout.read().startswith(b"2 records")
     assert b"its 4 bytes are not written" in producer.stderr.read()
     assert sorted(everything(newswire, topic).split()) == ["a", "b"]
+
+
+def test_ctrl_c_that_ends_the_input_first_writes_no_half_line(begin, newswire, topic):
+    producer = begin("produce", topic, stdin=subprocess.PIPE)
+    producer.stdin.write(b"whole\nhalf")
+    producer.stdin.flush()
+    until("the whole line", lambda: everything(newswire, topic))
+    suspend(producer.pid)
+    producer.stdin.close()
+    producer.send_signal(signal.SIGINT)
+    producer.send_signal(signal.SIGCONT)
+    assert producer.wait(10) == 130
+    assert everything(newswire, topic).split() == ["whole"]
 
 
 def test_two_members_share_a_topic_and_a_group_goes_on_where_it_was(begin, newswire, topic):

@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import threading
+import time
 import uuid
 
 import grpc
@@ -315,3 +316,26 @@ def test_a_restart_during_a_topics_deletion_keeps_nothing_of_it(tmp_path):
         assert list(folder.glob(f"{name}-*.deleted")), "they were deleted too fast for this test"
         cluster.restart("broker-1")
         until("the rest to go", lambda: not list(folder.glob(f"{name}-*")))
+
+
+def test_writes_that_were_given_up_do_not_wait_for_a_leader(tmp_path):
+    def leader():
+        request = metadata.DescribeTopicsRequest(topics=[types.TopicReference(topic="away")])
+        return cluster.metadata("broker").DescribeTopics(request, timeout=20).topics[0].partitions[0].leader_id
+
+    with Cluster(tmp_path / "cluster", "--brokers", "2") as cluster:
+        cluster.create_topic("away", on=[2])
+        suspend(cluster.pid("broker-2"))
+        try:
+            until("no leader", lambda: leader() != 2)
+            request = broker.ProduceRequest(topic="away", partition=0, records=[types.Record(value=b"given up")])
+            calls = [cluster.broker().Produce.future(request), cluster.broker().ProduceStream(iter([request]))]
+            time.sleep(1)
+            assert all([call.cancel() for call in calls])
+            time.sleep(1)
+        finally:
+            os.kill(cluster.pid("broker-2"), signal.SIGCONT)
+        until("the leader", lambda: leader() == 2)
+        time.sleep(0.5)
+        produce(cluster, "away", b"wanted")
+        assert read(cluster, "away") == [b"wanted"]
