@@ -60,7 +60,7 @@ private final class Reflection: StreamHandler {
   }
 
   func onMessage(_ request: GrpcReflectionV1.ServerReflectionRequest) {
-    call.send(service.answer(to: request, services: ["newswire.v1.Broker"]), compress: true)
+    call.send(service.answer(to: request, services: ["newswire.v1.Broker"]))
   }
   func onHalfClose() { call.finish() }
   func onWritable() {}
