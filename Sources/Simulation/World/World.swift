@@ -116,12 +116,15 @@ final class World {
   // MARK: Messages
 
   /// Sends a message. `deliver` is called with the process at `to` when it arrives, which may be late, twice or never;
-  /// if it is lost, `onLoss` is called. Ordered messages are rarely reordered.
+  /// if it is lost, `onLoss` is called. So it is if an ordered message overtakes another, which is rare.
   func send(
     from: Address, to: Address, isOrdered: Bool = false, onLoss: (() -> Void)? = nil,
     _ deliver: @escaping (Process) -> Void
   ) {
+    let overtaken = network.overtaken
     let copies = network.copies(from: from, to: to, isOrdered: isOrdered, at: now, using: &random)
+    // A connection changes the order of its messages only by breaking, which both ends notice.
+    if isOrdered, network.overtaken > overtaken { onLoss?() }
     if copies.isEmpty {
       count(.messagesLost)
       onLoss?()
