@@ -1,3 +1,4 @@
+import ClusterMetadata
 import Model
 
 /// A partition's leader epochs from one unclean election to the next. Nothing acknowledged may be lost within an era.
@@ -20,6 +21,13 @@ struct Eras {
 
   mutating func end(_ place: TopicPartition, with epoch: LeaderEpoch) {
     if ends[place]?.last != epoch { ends[place, default: []].append(epoch) }
+  }
+
+  /// Forgets the elections that have not taken place by `image`: they were refused, or lost with their coordinator.
+  mutating func forgetFailed(by image: MetadataImage) {
+    for (place, epochs) in ends where !epochs.isEmpty && epochs.last == image.partition(place)?.leaderEpoch {
+      ends[place]?.removeLast()
+    }
   }
 
   subscript(place: TopicPartition, epoch: LeaderEpoch) -> Era {

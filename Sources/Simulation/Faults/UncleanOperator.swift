@@ -25,7 +25,10 @@ struct UncleanOperator {
     cluster.world.count(.uncleanElections)
     cluster.world.trace(place, "an operator asks for an unclean election among \(candidates.keys.sorted())")
     let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
-    coordinator.request(.electLeaders(ElectLeaders(partitions: [target], kind: .unclean([place: candidates])))) { _ in }
+    coordinator.request(.electLeaders(ElectLeaders(partitions: [target], kind: .unclean([place: candidates])))) {
+      [unowned coordinator, world = cluster.world] _ in
+      if coordinator.hasCommittedAll { world.eras.forgetFailed(by: coordinator.image) }
+    }
     return true
   }
 

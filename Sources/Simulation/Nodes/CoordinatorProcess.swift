@@ -53,6 +53,7 @@ final class CoordinatorProcess: Process {
     storage.process = self
     world.add(self)
     world.checker.restored(image, records)
+    world.eras.forgetFailed(by: image)
     storage.onProgress = { [unowned self] in logProgressed($0) }
     handle(
       .activated(
