@@ -96,6 +96,18 @@ def test_logs_that_nobody_asks_to_sync_do_not_keep_their_files_open(cluster):
     until("the partitions rest", lambda: open_files(cluster) < 100)
 
 
+@pytest.mark.parametrize("flush", ["disk", "os"])
+def test_one_request_may_write_to_more_logs_than_there_are_descriptors(cluster, flush):
+    cluster.create_topic(TOPIC, 2 * FILES, 1, flush=flush)
+    until("the topic is known to the broker", lambda: knows(cluster, TOPIC), 60)
+    until("all partitions", lambda: is_ready(cluster), 60)
+    records = [types.Record(key=b"%d" % number, value=b"v") for number in range(10 * FILES)]
+    for _ in range(2):
+        parts = cluster.broker().Produce(broker.ProduceRequest(topic=TOPIC, records=records), timeout=60).partitions
+        assert len(parts) > FILES
+        assert not [part.error.message for part in parts if part.HasField("error")]
+
+
 def test_idle_logs_write_their_index_entries_and_close_the_files_again(cluster):
     partitions = 600
     cluster.create_topic(TOPIC, partitions, 1)

@@ -1,6 +1,7 @@
 internal import Bytes
 internal import Glibc
 internal import Model
+internal import Runtime
 internal import SegmentedLog
 internal import Synchronization
 
@@ -50,6 +51,10 @@ final class FileCache: Sendable {
 
   /// A log's files are searched one by one, and a reader can pass through thousands of segments.
   private static let filesOfLogMax = 256
+  /// How long descriptors count as short after they have run out. The next one that is free says little.
+  private static let shortage = Duration.seconds(5)
+  /// So many logs are written together however few descriptors there are.
+  private static let groupMin = 8
 
   private let state = Mutex(State())
   private let filesMax: Int
@@ -58,6 +63,10 @@ final class FileCache: Sendable {
   /// False once the file system has refused direct I/O.
   private let canPassCache = Atomic<Bool>(true)
   private let crowded = Atomic<Bool>(false)
+  /// The end of the last shortage; 0 if there has been none.
+  private let shortUntil = Atomic<Int64>(0)
+  /// The number of files that are open for unsynced writes. Taking them out of the cache does not close them.
+  let unsyncedCount = Atomic<Int>(0)
 
   /// The folder's journals.
   let journals = Journals()
@@ -85,7 +94,18 @@ final class FileCache: Sendable {
   }
 
   /// True while so many files are open that no log should keep one for long.
-  var isCrowded: Bool { crowded.load(ordering: .relaxed) }
+  var isCrowded: Bool { crowded.load(ordering: .relaxed) || isShort }
+
+  /// True if writes have to be synced at once, so that their files can be closed.
+  var hasTooManyUnsynced: Bool { unsyncedCount.load(ordering: .relaxed) > filesMax / 4 || isShort }
+
+  /// How many logs one thread may write before it syncs them.
+  var groupMax: Int { isShort ? Self.groupMin : max(Self.groupMin, filesMax / 4 / max(journals.count, 1)) }
+
+  private var isShort: Bool {
+    let end = shortUntil.load(ordering: .relaxed)
+    return end != 0 && monotonicNow().rawValue < end
+  }
 
   func file(_ key: Key) -> FileReference? {
     state.withLock { state in
@@ -123,7 +143,10 @@ final class FileCache: Sendable {
   }
 
   /// Closes the least recently used half of the files, when the process runs out of descriptors.
-  func forgetHalf() { change { $0.takeHalf(of: Array($0.logs.keys)) } }
+  func forgetHalf() {
+    shortUntil.store((monotonicNow() + Self.shortage).rawValue, ordering: .relaxed)
+    change { $0.takeHalf(of: Array($0.logs.keys)) }
+  }
 
   /// Releases the files that `body` returns outside the lock, because closing one can take a while.
   private func change(_ body: (inout State) -> [Entry]) {
@@ -163,6 +186,16 @@ struct PartitionFiles: LogStorage, Sendable {
   var progress: WriterProgress { cache.progress }
   /// True while the disk folder has so many open files that no log should keep one for long.
   var areCrowded: Bool { cache.isCrowded }
+  /// True if the writes to the disk folder have to be synced at once, so that their files can be closed.
+  var areTooManyUnsynced: Bool { cache.hasTooManyUnsynced }
+  /// How many logs of the disk folder one thread may write before it syncs them.
+  var groupMax: Int { cache.groupMax }
+
+  /// Counts files that are kept open for unsynced writes, or no longer if negative.
+  func countUnsynced(_ count: Int) { cache.unsyncedCount.wrappingAdd(count, ordering: .relaxed) }
+
+  /// True if descriptors were plentiful when `file` was opened: it has got the lowest free one.
+  func canSpare(_ file: FileReference) -> Bool { file.withDescriptor { Int($0) < cache.descriptorsEnd / 2 } }
 
   /// Disk space kept for when the disk is full.
   var reserve: FolderReserve { cache.reserve }

@@ -104,7 +104,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     precondition(!started, "loop \(name) was started twice")
     started = true
     let me = Unmanaged.passRetained(self).toOpaque()
-    pthread_create(&pthread, nil, threadBody, me)
+    must(-pthread_create(&pthread, nil, threadBody, me), "start a thread")
   }
 
   /// Closes everything on the loop and waits for its thread to end. Drops jobs that have not run yet.

@@ -14,6 +14,9 @@ public final class AcceptedConnection: Sendable {
     if descriptor >= 0 { close(descriptor) }
   }
 
+  /// True if its descriptor is lower than `end`.
+  public func isBelow(_ end: Int32) -> Bool { descriptor.load(ordering: .relaxed) < end }
+
   private func take() -> Int32 { descriptor.exchange(-1, ordering: .relaxed) }
 
   /// Opens the connection on `loop`, which must be the current one. The socket is not reading yet. Nil if the

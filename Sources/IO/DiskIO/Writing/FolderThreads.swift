@@ -94,18 +94,33 @@ final class FolderThreads: Sendable {
         let syncThread = SyncThread("\(name)-sync", progress: progress, reportingTo: reports)
         defer { syncThread.stop() }
         let commit = GroupCommit(syncThread: syncThread, reportingTo: reports)
-        var group: [Handover] = []
-        while queue.takeAll(into: &group) {
-          progress.began(ObjectIdentifier(commit))
-          let (removed, haveAllFailed) = commit.commit(group)
-          progress.ended(ObjectIdentifier(commit))
-          group.empty()
-          if !removed.isEmpty { lookUps.append([{ withExtendedLifetime(removed) {} }]) }
-          if haveAllFailed { usleep(Self.failurePauseMicroseconds) }
-        }
+        Self.write(queue, by: commit, progress: progress, closingOn: lookUps)
       },
       NamedThread("\(loop.name)-read") { while let jobs = lookUps.takeAll() { for job in jobs { job() } } },
     ]
+  }
+
+  /// The writing thread: commits all that has collected as one group, unless there are too few descriptors for that.
+  private static func write(
+    _ queue: WorkQueue<Handover>, by commit: GroupCommit, progress: WriterProgress,
+    closingOn lookUps: WorkQueue<@Sendable () -> Void>
+  ) {
+    var (waiting, group) = ([Handover](), [Handover]())
+    while queue.takeAll(into: &waiting) {
+      var rest = waiting[...]
+      while let logsMax = rest.first?.writer.files.groupMax {
+        group += rest.prefix(ofLogs: logsMax)
+        rest = rest.dropFirst(group.count)
+        progress.began(ObjectIdentifier(commit))
+        let (removed, haveAllFailed) = commit.commit(group)
+        progress.ended(ObjectIdentifier(commit))
+        group.empty()
+        if !removed.isEmpty { lookUps.append([{ withExtendedLifetime(removed) {} }]) }
+        if haveAllFailed { usleep(failurePauseMicroseconds) }
+      }
+      rest = []
+      waiting.empty()
+    }
   }
 
   /// Finishes the pending operations and ends the threads.
@@ -149,5 +164,17 @@ final class FolderThreads: Sendable {
     for handover in gathering.handovers { handover.log.complete(handover) }
     queue.append(gathering.handovers)
     gathering.handovers.empty()
+  }
+}
+
+extension ArraySlice<Handover> {
+  /// The first handovers, as far as they are of at most `count` logs.
+  fileprivate func prefix(ofLogs count: Int) -> Self {
+    guard self.count > count else { return self }
+    var logs: Set<ObjectIdentifier> = []
+    return prefix { handover in
+      logs.insert(ObjectIdentifier(handover.writer))
+      return logs.count <= count
+    }
   }
 }

@@ -29,8 +29,14 @@ final class GroupCommit {
   func commit(_ group: [Handover]) -> (removed: [FileReference], haveAllFailed: Bool) {
     collect(group)
     var haveAllFailed = false
+    let mustSync = writers.first?.files.areTooManyUnsynced == true
+    if mustSync {
+      for writer in writers { writer.wantSync() }
+      // Some do not wait for a sync.
+      for handover in group { handover.tellsWritten = true }
+    }
     let bytes = writers.reduce(0) { $0 + $1.bytesToSync }
-    if isScattered(bytes) {
+    if !mustSync, isScattered(bytes) {
       writeAndLend(group)
     } else {
       write(bytes)

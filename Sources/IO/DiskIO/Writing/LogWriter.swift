@@ -65,7 +65,9 @@ final class LogWriter: @unchecked Sendable {
   private(set) var outcomes: [DiskOutcome] = []
   private var refusedGeneration: UInt32?
   /// The segment with unsynced writes. Its file stays open, so that the next sync reports their errors.
-  private var unsynced: (segment: SegmentID, file: FileReference)?
+  private var unsynced: (segment: SegmentID, file: FileReference)? {
+    didSet { if (unsynced == nil) != (oldValue == nil) { files.countUnsynced(unsynced == nil ? -1 : 1) } }
+  }
   private var run: WriteRun?
   private var wantedSync: (through: LogPosition, generation: UInt32)?
   /// True if the disk has been started on all writes so far.
@@ -86,6 +88,8 @@ final class LogWriter: @unchecked Sendable {
   private var hasWritten = false
 
   init(files: PartitionFiles) { self.files = files }
+
+  deinit { if unsynced != nil { files.countUnsynced(-1) } }
 
   func takeOutcomes() -> [DiskOutcome] {
     defer { outcomes = [] }
@@ -304,6 +308,9 @@ final class LogWriter: @unchecked Sendable {
     outcomes.append(.init(event: .written(run.end), generation: run.generation))
   }
 
+  /// Has the collected writes synced, even if the log has not asked for that.
+  func wantSync() { if wantedSync == nil, let run { wantedSync = (run.end, run.generation) } }
+
   /// True if a sync is pending.
   var wantsSync: Bool { wantedSync != nil }
 
@@ -456,7 +463,9 @@ final class LogWriter: @unchecked Sendable {
     for segment in segments {
       if unsynced?.segment == segment { unsynced = nil }
       // On a full disk, the next write needs the space at once.
-      if removed.count < Self.removedMax, files.reserve.isKept, let file = try? files.open(.records(segment)) {
+      if removed.count < Self.removedMax, files.reserve.isKept, let file = try? files.open(.records(segment)),
+        files.canSpare(file)
+      {
         removed.append(file)
       }
       for file in LogFile.segment(segment) {

@@ -74,7 +74,9 @@ public final class Server: Sendable {
         choice.look(loops.map(\.processorTime), connections: shared.connectionCounts)
       } accept: { connection in
         guard let self else { return }
-        self.parts[choice.next(connections: shared.connectionCounts)].execute { $0.accept(connection) }
+        // One that will be refused must not keep its descriptor while it waits for another loop.
+        let index = connection.isBelow(shared.descriptorsEnd) ? choice.next(connections: shared.connectionCounts) : 0
+        self.parts[index].execute { $0.accept(connection) }
       }
     }
   }
