@@ -93,6 +93,9 @@ final class Journal: Sendable {
   /// other syncs.
   private let descriptors: (settling: Int32, forgetting: Int32)
   private let state: Mutex<State>
+  /// At least the logs that the files cover. All others are asked about without waiting for `state`, which is locked
+  /// during each sync.
+  private let logs = Mutex<Set<TopicPartition>>([])
   private let jobs = WorkQueue<Job>()
   private let settling: NamedThread
 
@@ -162,7 +165,9 @@ final class Journal: Sendable {
   ) throws(LogFailure) {
     let file = if let open = half.file { open } else { try open(half.path) }
     half.file = file
+    let known = half.covered.places.count
     half.covered.add(pieces)
+    if half.covered.places.count > known { logs.withLock { $0.formUnion(pieces.lazy.map(\.place.partition)) } }
     half.isSettled = false
     let bytes = memory.room(size)
     JournalGroup.lay(pieces, epoch: half.epoch, in: bytes)
@@ -252,7 +257,10 @@ final class Journal: Sendable {
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
       try Self.clear(descriptor, path)
-      state.withLock { $0.halves[half].covered = CoveredFiles() }
+      state.withLock { state in
+        state.halves[half].covered = CoveredFiles()
+        logs.withLock { [places = state.halves[1 - half].covered.places] in $0 = Set(places.map(\.partition)) }
+      }
     } catch {
       if !error.isPassing { fail(error) }
     }
@@ -312,9 +320,10 @@ final class Journal: Sendable {
 
   // MARK: Any thread
 
-  /// Makes sure that nothing is replayed from this journal if `isConcerned` returns true for the files it covers. Call
-  /// it before such a file gets different bytes or its name is reused.
-  func forget(if isConcerned: (Set<JournalPlace>) -> Bool) throws(LogFailure) {
+  /// Makes sure that nothing is replayed to `log` if `isConcerned` returns true for the files that this journal covers.
+  /// Call it before such a file gets different bytes or its name is reused.
+  func forget(_ log: TopicPartition, if isConcerned: (Set<JournalPlace>) -> Bool) throws(LogFailure) {
+    guard logs.withLock({ $0.contains(log) }) else { return }
     try state.withLock { (state) throws(LogFailure) in
       guard state.halves.contains(where: { isConcerned($0.covered.places) }) else { return }
       try forgetAll(&state)
@@ -377,6 +386,9 @@ final class Journal: Sendable {
 final class Journals: Sendable {
   private let all = Mutex<[Journal]>([])
 
+  /// The number of threads that have written.
+  var count: Int { all.withLock { $0.count } }
+
   /// Creates a journal. Returns nil if that fails.
   func make(in folder: String) -> Journal? {
     all.withLock { all in
@@ -388,15 +400,15 @@ final class Journals: Sendable {
 
   /// Makes sure that nothing is replayed to this file. Call it before the file gets different bytes or its name is
   /// reused.
-  func forget(_ place: JournalPlace) throws(LogFailure) { try forget { $0.contains(place) } }
+  func forget(_ place: JournalPlace) throws(LogFailure) { try forget(place.partition) { $0.contains(place) } }
 
   /// Makes sure that nothing is replayed to this log.
   func forget(_ partition: TopicPartition) throws(LogFailure) {
-    try forget { places in places.contains { $0.partition == partition } }
+    try forget(partition) { places in places.contains { $0.partition == partition } }
   }
 
-  private func forget(if isConcerned: (Set<JournalPlace>) -> Bool) throws(LogFailure) {
-    for journal in all.withLock({ $0 }) { try journal.forget(if: isConcerned) }
+  private func forget(_ log: TopicPartition, if isConcerned: (Set<JournalPlace>) -> Bool) throws(LogFailure) {
+    for journal in all.withLock({ $0 }) { try journal.forget(log, if: isConcerned) }
   }
 
   /// Called when a file in the folder has failed.
