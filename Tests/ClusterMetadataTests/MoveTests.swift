@@ -290,6 +290,17 @@ struct MoveTests {
     #expect(cluster.log.count == before)
   }
 
+  @Test("a request moves a partition only once, so that it cannot use up its epochs")
+  func namedTwice() throws {
+    var cluster = try Cluster(brokers: 2, policy: quiet())
+    try cluster.create("orders", assignments: [[1, 2]])
+    let request = ReassignPartitions(moves: [.init(target(0), to: ids(2, 1)), .init(target(0), to: ids(1, 2))])
+    guard case .partitionsReassigned(let results) = try cluster.ask(.reassignPartitions(request)) else {
+      throw UnexpectedReply()
+    }
+    #expect(results.map(\.refusal?.reason) == [nil, .invalidRequest])
+  }
+
   @Test("a topic's replication factor rises and falls")
   func replicationFactor() throws {
     var cluster = try Cluster(brokers: 3, policy: quiet())

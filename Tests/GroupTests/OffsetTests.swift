@@ -285,6 +285,16 @@ struct OffsetTests {
     #expect(try fetch(&harness, nil) == [])
   }
 
+  @Test("so are those of a topic that is deleted while the shard is being loaded again")
+  func deletedWhileLoading() throws {
+    var harness = try Harness()
+    _ = try commit(&harness, nil, [(0, 5)])
+    harness.handle(.lost(Refusal(.coordinatorNotAvailable, "the log has no leader")))
+    harness.handle(.topicsChanged(GroupTopics(), deleted: [orders.id]))
+    harness.reload()
+    #expect(try fetch(&harness, nil) == [])
+  }
+
   @Test("offsets are reset only while the group has no members")
   func resets() throws {
     var harness = try Harness()

@@ -89,6 +89,19 @@ struct ReloadTests {
     #expect(try secondsUntilRemoval() == 20)
   }
 
+  @Test("a group whose epochs are used up goes on")
+  mutating func lastEpoch() throws {
+    var metadata = try harness.group().metadata
+    metadata.epoch = GroupEpoch(.max)
+    harness.log.append(.groupChanged(try GroupID("g"), metadata))
+    harness.reload()
+    var other = Client("b")
+    try other.beat(&harness)
+    for _ in 0..<2 { try member.beat(&harness) }
+    #expect(try harness.group().metadata.epoch == GroupEpoch(1))
+    #expect(try !other.beat(&harness).assignment.isEmpty)
+  }
+
   @Test("partitions that were added meanwhile are assigned")
   mutating func topics() throws {
     harness.handle(.lost(Refusal(.coordinatorNotAvailable, "the log has no leader")))

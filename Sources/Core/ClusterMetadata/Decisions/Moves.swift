@@ -5,11 +5,15 @@ import Model
 extension Draft {
   /// Starts or cancels moves. Each succeeds or fails separately.
   mutating func reassignPartitions(_ request: ReassignPartitions) -> [Result<PartitionState, Refusal>] {
-    request.moves.map { move in
+    var named: Set<TopicPartition> = []
+    return request.moves.map { move in
       do throws(Refusal) {
         let (place, state) = try resolve(move.target)
         let target = try checkTarget(move.replicas, of: place, state)
         let moved = try state.moving(to: target, in: circumstances(place.topic, state), name(place))
+        guard named.insert(place).inserted else {
+          throw Refusal(.invalidRequest, "the request moves \(name(place)) twice", field: "partition")
+        }
         if !request.validateOnly { settle(place, moved) }
         return .success(request.validateOnly ? moved : image.partition(place) ?? moved)
       } catch {

@@ -57,6 +57,8 @@ public struct GroupShard: Sendable {
   private var phase: Phase
   /// Kept from when the shard is lost until it is active again.
   private var remains: ActiveShard.Remains?
+  /// The topics that have been deleted while the shard was not active.
+  private var deleted: [TopicID] = []
 
   /// Creates shard `index`, owned by `owner` since `epoch`. `topics` must be at least as new as that epoch.
   public init(
@@ -110,7 +112,8 @@ public struct GroupShard: Sendable {
     case .requestCancelled(let token): withActive { $0.cancel(token) }
     case .topicsChanged(let topics, let deleted):
       self.topics = topics
-      withActive { $0.changeTopics(topics, deleted: deleted, at: now, time: time, into: &effects) }
+      let isActive = withActive { $0.changeTopics(topics, deleted: deleted, at: now, time: time, into: &effects) }
+      if !isActive { self.deleted += deleted }
     case .resumed: withActive { $0.putOffTimeouts(at: now) }
     case .timeElapsed: withActive { $0.timeElapsed(at: now, time: time, into: &effects) }
     }
@@ -138,6 +141,9 @@ public struct GroupShard: Sendable {
       }
       var shard = ActiveShard(table: table, topics: topics, policy: policy, at: now, time: time)
       shard.begin(with: remains.take(), into: &effects)
+      if !deleted.isEmpty {
+        shard.changeTopics(topics, deleted: exchange(&deleted, with: []), at: now, time: time, into: &effects)
+      }
       phase = .active(shard)
       return
     }

@@ -70,8 +70,8 @@ public struct GroupEpoch: TypedNumber {
   public init(_ rawValue: Int32) { self.rawValue = rawValue }
   /// The epoch of a group that has never had a member.
   public static let zero = GroupEpoch(0)
-  /// The epoch after the next change.
-  public var next: GroupEpoch { GroupEpoch(rawValue + 1) }
+  /// The epoch after the next change. A member that keeps joining can use up the numbers, which then begin again.
+  public var next: GroupEpoch { GroupEpoch(rawValue == .max ? 1 : rawValue + 1) }
 }
 
 /// The latest group epoch that a member has reached, by giving up all partitions that the epoch's assignment takes from
