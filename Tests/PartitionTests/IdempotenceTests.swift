@@ -47,6 +47,34 @@ struct IdempotenceTests {
     #expect(try bench.produce(103, [try batch(6)]).appends.count == 1)
   }
 
+  @Test("a duplicate within a request does not hide the new batches before it")
+  func duplicateInBetween() throws {
+    var bench = try Bench()
+    _ = bench.lead()
+    _ = try bench.produce(1, [try batch(0)])
+    #expect(try bench.produce(2, [try batch(1), try batch(0), try batch(1)]).refusals == [.invalidRequest])
+    #expect(try bench.produce(3, [try batch(1), try batch(0), try batch(2)]).appends.count == 2)
+  }
+
+  @Test("a full disk that has taken half of a request does not say that nothing was written")
+  func halfGivenUp() throws {
+    var bench = try Bench()
+    _ = bench.lead()
+    _ = try bench.produce(1, [try batch(0), try batch(1)])
+    #expect(bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(1, 1, 1))).refusals == [.outcomeUnknown])
+  }
+
+  @Test("a new leader knows when no follower in sync can have more than it has")
+  func followedByAll() throws {
+    var bench = try Bench()
+    _ = bench.lead(isr: [1, 2, 3], replicas: 3)
+    for (follower, isFollowed) in [(2, false), (3, true)] as [(Int32, Bool)] {
+      _ = bench.holds(follower, 0)
+      guard case .leader(let leadership) = bench.partition.role else { throw Refusal(.notLeader, "no longer") }
+      #expect(leadership.isFollowedByAll == isFollowed)
+    }
+  }
+
   @Test("behind the greatest sequence number comes 0")
   func wrap() throws {
     var bench = try Bench()

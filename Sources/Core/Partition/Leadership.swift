@@ -14,8 +14,6 @@ public struct Leadership: Sendable {
     let maxTimestamp: Timestamp
     /// True if all its records were already in the log.
     let isRepeated: Bool
-    /// True if its batches have sequence numbers, so that it can safely be sent again.
-    let isNumbered: Bool
     /// The answer once the records are safe, if they were already in the log at an unknown offset.
     let refusal: Refusal?
   }
@@ -97,9 +95,9 @@ public struct Leadership: Sendable {
 
   func requests(beyond end: Offset) -> [RequestID] { waiting.filter { $0.nextOffset > end }.map(\.request) }
 
-  /// The requests with records on both sides of `end` that would be written twice if they were sent again.
-  func unrepeatableRequests(across end: Offset) -> [RequestID] {
-    waiting.filter { $0.nextOffset > end && !$0.isNumbered && $0.baseOffset.map { $0 < end } ?? false }.map(\.request)
+  /// The requests that may have records on both sides of `end`.
+  func requests(across end: Offset) -> [RequestID] {
+    waiting.filter { $0.nextOffset > end && $0.baseOffset.map { $0 < end } ?? true }.map(\.request)
   }
 
   mutating func wait(_ request: Waiting) { waiting.append(request) }
@@ -294,6 +292,9 @@ public struct Leadership: Sendable {
     }
     answer(log, configuration, into: &effects) { $0.nextOffset <= reached }
   }
+
+  /// True once all others in the in-sync set have cut their logs to agree with this one.
+  public var isFollowedByAll: Bool { inSync.maximal.allSatisfy { $0 == own.broker || follower(on: $0) != nil } }
 
   /// The smallest position in the maximal in-sync set; nil if the committed set has too few members or a member's
   /// position is unknown.

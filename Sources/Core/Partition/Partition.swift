@@ -290,7 +290,7 @@ public struct Partition: Sendable {
   ) {
     log = ends
     if case .leader(let leadership) = role {
-      giveUp(leadership.unrepeatableRequests(across: ends.logEndOffset), unknownOutcome(refusal.message), &effects)
+      giveUp(leadership.requests(across: ends.logEndOffset), unknownOutcome(refusal.message), &effects)
       giveUp(leadership.requests(beyond: ends.logEndOffset), refusal, &effects)
     }
     if var leadership = takeLeadership() {

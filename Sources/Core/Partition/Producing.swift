@@ -49,7 +49,6 @@ extension Partition {
       Leadership.Waiting(
         request: request.request, acks: request.acks, baseOffset: places.baseOffset, nextOffset: places.nextOffset,
         leaderEpoch: epoch, maxTimestamp: places.maxTimestamp, isRepeated: places.isRepeated,
-        isNumbered: request.batches.allSatisfy { $0.producer != nil },
         refusal: places.isForgotten
           ? Refusal(
             .duplicateSequence,
@@ -105,18 +104,20 @@ extension Partition {
     let logAppendTime = configuration.timestampType == .logAppendTime ? moment.timestamp : nil
     let sync = sync(request.acks)
     var places = Places()
-    // The last batch of each producer, noted only when another one follows. Most requests have a single producer.
+    // The last new batch of each producer, noted only when another one follows. Most requests have a single producer.
+    var previous: RecordBatchHeader?
     var earlier: [ProducerID?: RecordBatchHeader] = [:]
     var producers = moment.history.producers
     if request.batches.dropFirst().contains(where: { $0.producer != nil }) { producers = producers.unpacked() }
     for (index, batch) in request.batches.enumerated() {
-      var ahead = index > 0 ? request.batches[index - 1] : nil
-      if let previous = ahead, previous.producer?.id != batch.producer?.id {
+      var ahead = previous
+      if let previous, previous.producer?.id != batch.producer?.id {
         earlier[previous.producer?.id] = previous
         ahead = earlier[batch.producer?.id]
       }
       switch producers.verdict(on: batch, ahead: ahead) {
       case .next:
+        previous = batch
         let base = log.logEndOffset
         log.logEndOffset = base + Int64(batch.lastOffsetDelta) + 1
         places.add(

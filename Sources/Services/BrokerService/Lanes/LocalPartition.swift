@@ -157,12 +157,12 @@ final class LocalPartition {
     if loop.now >= append.until { refuse(write) } else if !early.add(write) { write.turnAway() }
   }
 
-  /// Tells a producer that earlier writes are missing, but only once it is certain that no other broker leads by now:
-  /// the new leader may have them.
+  /// Tells a producer that earlier writes are missing, but only once it is certain that no other broker leads by now,
+  /// or can come to lead with them.
   private func refuse(_ write: EarlyWrites.Write) {
     lane.whenUpToDate { [self] isUpToDate in
-      guard isUpToDate, isToldToLead else {
-        let words = "\(write.refusal.message) here, but another broker may lead by now"
+      guard isUpToDate, isToldToLead, case .leader(let leadership) = state.role, leadership.isFollowedByAll else {
+        let words = "\(write.refusal.message) here, but another replica may have more"
         return write.answer(.failure(Refusal(.leaderNotAvailable, words)))
       }
       write.answer(.failure(write.refusal))
