@@ -68,6 +68,8 @@ final class ProduceOperation {
   private var writes: [PartitionWrite] = []
   /// What recompressing has added to the request's size, as counted by the lane.
   private var grownBytes = 0
+  /// The size of the batches that were made of plain records, as counted in their message's place.
+  private var packedBytes = 0
   private var unanswered = 0
   /// The parts that have been answered. Only kept if there are several.
   private var answeredParts: Set<Int> = []
@@ -152,7 +154,7 @@ final class ProduceOperation {
             request, to: &writes, topic: topic, now: now, keyless: keyless, allowance: allowance,
             memory: lane.produceSpares.batchMemory)
         }
-        return beginWrites(topic)
+        return beginWrites(topic, arePacked: !request.records.isEmpty)
       } catch {
         writes = []
         // A few compressed bytes can hold many records. Plan those off the loop.
@@ -180,7 +182,7 @@ final class ProduceOperation {
         self.writes = writes
         if receivedBytes > 0 { self.grownBytes = max(0, writes[0].sizeInBytes - receivedBytes) }
         self.lane.heavyPlans.grownBytes += self.grownBytes
-        self.beginWrites(topic)
+        self.beginWrites(topic, arePacked: receivedBytes == 0)
       case .failure(let refusal): self.finish(.failure(refusal))
       }
     }
@@ -289,8 +291,12 @@ final class ProduceOperation {
 
   // MARK: Handing over
 
-  private func beginWrites(_ topic: CalledTopic) {
+  private func beginWrites(_ topic: CalledTopic, arePacked: Bool) {
     if let refusal = checkProducers() { return finish(.failure(refusal)) }
+    if arePacked {
+      packedBytes = writes.reduce(0) { $0 + $1.sizeInBytes }
+      CallContext.countAsReceived(packedBytes)
+    }
     unanswered = writes.count
     for index in writes.indices {
       parts.append(
@@ -465,7 +471,8 @@ final class ProduceOperation {
     if let waitingNumber = waitingNumber.take() { lane.stopAwaiting(waitingNumber) }
     writes.removeAll(keepingCapacity: writes.count <= 1)
     if grownBytes > 0 { lane.heavyPlans.grownBytes -= grownBytes }
-    grownBytes = 0
+    if packedBytes > 0 { CallContext.countAsReceived(-packedBytes) }
+    (grownBytes, packedBytes) = (0, 0)
     switch result {
     case .success: calls.metrics.produceTime.observe(loop.now - arrived)
     case .failure: calls.metrics.produceRefusals.add()

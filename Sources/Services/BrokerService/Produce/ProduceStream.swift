@@ -56,9 +56,9 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private var beginning = Beginning.nothing
   private var isPaused = false
   private var callerIsDone = false
-  private(set) var isOver = false
-  /// The same for requests that are being forwarded.
+  /// Set when the call is over, which also stops requests that are being forwarded.
   let ended = Latch()
+  var isOver: Bool { ended.isSet }
   private var ending: Int?
   private let window = ForwardWindow(send: ProduceOperation.sendInTurn)
 
@@ -237,7 +237,6 @@ final class ProduceStream: StreamHandler, DeferredWork {
   }
 
   private func close() {
-    isOver = true
     ended.set()
     // Batches for this broker that only wait for the end of the tick are written, as larger requests have been.
     beginNext()
