@@ -13,7 +13,7 @@ import pytest
 from Harness import kafka, stubs
 from Harness.admin import active, command, wait_until_settled
 from Harness.cluster import Cluster, suspend, until
-from Harness.stubs import broker, types
+from Harness.stubs import broker, coordinator, metadata, types
 
 PARTITIONS = range(6)
 
@@ -200,6 +200,49 @@ def test_cancelling_streams_that_were_read_is_no_abuse(cluster, name):
     write(cluster, name, 0, b"still there")
     assert next(bystander).records
     bystander.cancel()
+
+
+def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster, name):
+    cluster.create_topic(name, on=[3])
+    write(cluster, name, 0, b"first")
+    growth = coordinator.TopicAlteration(topic=name, partitions=2, assignments=[dict(partition=1, replicas=[3])])
+    about = metadata.DescribeTopicsRequest(topics=[dict(topic=name)])
+    suspend(cluster.pid("broker-3"))
+    try:
+        altering = cluster.coordinator().AlterTopics.future(coordinator.AlterTopicsRequest(topics=[growth]), timeout=30)
+        until("it is known", lambda: len(cluster.metadata("broker").DescribeTopics(about).topics[0].partitions) == 2)
+        request = broker.ProduceRequest(topic=name, partition=1, records=[types.Record(value=b"v")])
+        writing = cluster.broker().Produce.future(request, timeout=30)
+        reading = consume(cluster, name)
+        listing = cluster.broker().ListOffsets.future(broker.ListOffsetsRequest(partitions=[dict(topic=name, partition=1)]))
+        time.sleep(0.2)
+    finally:
+        os.kill(cluster.pid("broker-3"), signal.SIGCONT)
+    assert not altering.result().results[0].HasField("error")
+    assert writing.result().partitions[0].base_offset == 0
+    assert not listing.result(30).partitions[0].HasField("error")
+    answer = next(answer for answer in reading if answer.partition == 1 and (answer.records or answer.HasField("error")))
+    assert len(answer.records) == 1, answer.error
+    reading.cancel()
+
+
+def test_plain_records_for_a_leader_that_hangs_count_towards_the_budget(cluster, name):
+    cluster.create_topic(name, on=[3])
+    write(cluster, name, 0, b"first")
+    request = broker.ProduceRequest(topic=name, partition=0, records=[types.Record(value=bytes(900_000))] * 4)
+    stub = cluster.broker()
+    suspend(cluster.pid("broker-3"))
+    try:
+        calls = []
+        for _ in range(50):
+            calls.append(stub.Produce.future(request, timeout=30))
+            time.sleep(0.02)
+        until("a refusal", lambda: any(call.done() for call in calls), 3)
+        assert {call.code() for call in calls if call.done()} == {grpc.StatusCode.RESOURCE_EXHAUSTED}
+    finally:
+        os.kill(cluster.pid("broker-3"), signal.SIGCONT)
+    until("all calls have ended", lambda: all(call.done() for call in calls))
+    stub.Produce(request, timeout=30)
 
 
 @pytest.mark.parametrize("wait", [0, 50])

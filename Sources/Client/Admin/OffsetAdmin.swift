@@ -111,7 +111,6 @@ extension Admin {
       partition: TopicPartition, error: NewswireV1.ErrorDetail?, answer: Answer
     )]
   ) async throws -> [TopicPartition: Answer] {
-    try await checkExistence(of: questions.keys.sorted())
     let deadline = ContinuousClock.now + cluster.configuration.requestTimeout
     let pause = RetryPause()
     var random = SystemRandom()
@@ -120,6 +119,8 @@ extension Admin {
     var (attempt, patience) = (0, patience)
     while !open.isEmpty {
       let asked = open.keys.sorted()
+      // Each time: a partition that has been deleted meanwhile will never have a leader.
+      try await checkExistence(of: asked)
       let leaders = try await cluster.run(cluster.link) { link in asked.map { link.cache.leader(of: $0) } }
       var failure = NewswireError(.leaderNotAvailable, "partition \(asked[0]) has no leader", isRetriable: true)
       let groups = Dictionary(grouping: zip(asked, leaders)) { $0.1 }
@@ -138,7 +139,7 @@ extension Admin {
         }
         for found in all {
           if let error = found.error.map({ NewswireError($0) }) {
-            guard error.isRetriable else { throw error }
+            guard error.isRetriable || error.isOfLateMetadata else { throw error }
             failure = error
           } else {
             answers[found.partition] = found.answer

@@ -114,6 +114,9 @@ final class ClusterLink {
     if informant == address { informant = other ?? node(after: address) }
   }
 
+  /// Called when the informant does not know a topic that is waited for. It may be cut off.
+  func doubtInformant() { watch.hurry() }
+
   private var knownElsewhere: [NodeAddress] {
     cache.nodes.filter(\.isActive).map(\.address).filter { !bootstrap.contains($0) }
   }

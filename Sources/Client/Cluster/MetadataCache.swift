@@ -125,6 +125,11 @@ struct MetadataCache {
     return true
   }
 
+  /// True if the partition is known to exist.
+  func has(_ partition: TopicPartition) -> Bool {
+    topics[partition.topic]?.partitions.indices.contains(Int(partition.partition)) == true
+  }
+
   /// The partition's leader; nil if there is none or it is unknown.
   func leader(of partition: TopicPartition) -> Int32? {
     guard let topic = topics[partition.topic], topic.partitions.indices.contains(Int(partition.partition)) else {

@@ -74,6 +74,9 @@ final class MetadataWatch {
     fresh.finishSending()
   }
 
+  /// Compares at once, if the watched node has lost touch with its cluster.
+  func hurry() { if nextComparison != nil { compare() } }
+
   private func compare(after delay: Duration) {
     nextComparison = link.loop.schedule(after: delay) { [weak self] in
       self?.compare(after: Self.comparisonPause)

@@ -121,7 +121,7 @@ final class TopicLookup {
       if isUnknown { link.noteUnknown(topic) }
       return
     }
-    if !isUnknown { attempts += 1 }
+    if isUnknown { link.doubtInformant() } else { attempts += 1 }
     link.willRetry(after: error)
     again { $0.ask(for: topic) }
   }

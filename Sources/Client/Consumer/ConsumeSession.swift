@@ -153,7 +153,7 @@ final class ConsumeSession {
     case .topic(let topic):
       noteReplacement(of: topic)
       haveLeadersChanged = true
-      readNewPartitions(of: topic)
+      if !untilEnd { readNewPartitions(of: topic) }
     case .deleted(let topic): plan.topicDeleted(topic, now: loop.now)
     case .nodes: return
     }
@@ -172,7 +172,7 @@ final class ConsumeSession {
     }
     let missing = plan.topicReplaced(name, partitionCount: topic.partitions.count)
     if let read = whole[name] { whole[name] = min(read, topic.partitions.count) }
-    guard let first = missing.first else { return }
+    guard let first = missing.first else { return readNewPartitions(of: name) }
     if whole[name] != nil { return unassign(missing) }
     queue.finish(
       NewswireError(
@@ -201,11 +201,12 @@ final class ConsumeSession {
       case .refresh(let topic): link.refresh(topic)
       case .wake(let at): wake(at)
       case .failed(let partition, let error):
-        guard outlivesTopics, [.unknownTopic, .partitionOutOfRange].contains(error.reason) else {
+        guard error.isOfLateMetadata, outlivesTopics || link.cache.has(partition) else {
           queue.finish(error)
           continue
         }
-        // A group member learns from its group which partitions exist. Until then, the broker may just be behind.
+        // The metadata says which partitions exist, or a member's group. Until then, the broker may just be behind.
+        link.refresh(partition.topic)
         let again = loop.now + Self.missingPause
         plan.retry(partition, at: again)
         wake(again)

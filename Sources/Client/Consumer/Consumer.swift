@@ -42,7 +42,7 @@ public final class Consumer: Sendable {
   public func batches(
     _ topic: String, partitions: [Int32]? = nil, from position: StartPosition = .beginning, untilEnd: Bool = false
   ) -> ConsumedBatches {
-    source(untilEnd, whole: partitions == nil && !untilEnd ? topic : nil) { cluster in
+    source(untilEnd, whole: partitions == nil ? topic : nil) { cluster in
       let known = try await cluster.resolve(topic)
       let chosen = partitions ?? known.partitions.indices.map { Int32($0) }
       return try chosen.map { number in

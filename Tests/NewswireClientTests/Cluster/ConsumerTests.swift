@@ -305,6 +305,33 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("nor is one whose topic is deleted while it has no leader")
+  func deletedPartition() async throws {
+    let (cluster, client) = try await filled(1)
+    cluster.lead("t", 0, by: nil)
+    let listing = Task { try await client.admin.listOffsets(topic: "t", .latest) }
+    try await Task.sleep(for: .milliseconds(200))
+    cluster.state.withLock { $0.topics["t"] = nil }
+    let error = await #expect(throws: NewswireError.self) { try await listing.value }
+    #expect(error?.reason == .unknownTopic)
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a whole topic is read to its end, although the client has known an earlier one with fewer partitions")
+  func replacedByLarger() async throws {
+    let (cluster, client) = try await filled(1)
+    cluster.create("t", partitions: 3)
+    let other = try cluster.client()
+    try await other.producer().send(ProducerRecord(topic: "t", partition: 2, value: [1]))
+    await other.close()
+    var partitions: [Int32] = []
+    for try await record in client.consumer().records("t", untilEnd: true) { partitions.append(record.partition) }
+    #expect(partitions == [2])
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("a shift of offsets whose answer is lost is not repeated")
   func shift() async throws {
     let (cluster, client) = try await filled(1)

@@ -133,6 +133,11 @@ extension BrokerCalls {
     return .elsewhere(node: "broker/\(leader)", address: own, refusal: refusal)
   }
 
+  /// True if the refusal may only mean that the leader has not learned yet what this broker knows of `place`.
+  func isLeaderBehind(_ refusal: Refusal, of place: TopicPartition) -> Bool {
+    refusal.reason.mayBeOfOldMetadata && view.image.partition(place) != nil
+  }
+
   /// Completes a replica's NOT_LEADER: it does not know its leader's address.
   func withLeaderAddress(_ refusal: Refusal, of place: TopicPartition) -> Refusal {
     guard refusal.reason == .notLeader, refusal.metadata["replica_id"] == nil,

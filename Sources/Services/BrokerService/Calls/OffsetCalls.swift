@@ -21,7 +21,8 @@ extension BrokerCalls {
     for index in listed.indices where listed[index] == nil { listed[index] = elsewhere[request.partitions[index]] }
     let partitions = try await each(request.partitions, known: listed, share, context) { [self] item, topic, place in
       try await onLeader(
-        place, context, API.Broker.listOffsets, API.ListOffsetsRequest(partitions: [item]),
+        place, context, API.Broker.listOffsets,
+        API.ListOffsetsRequest(partitions: [.init(topicID: topic.id.bytes, partition: item.partition, at: item.at)]),
         local: { [self] in try await listOffset(item, place, unless: $0) },
         remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
@@ -115,7 +116,10 @@ extension BrokerCalls {
         throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only the cluster's nodes delete from it")
       }
       return try await onLeader(
-        place, context, API.Broker.deleteRecords, API.DeleteRecordsRequest(partitions: [item]),
+        place, context, API.Broker.deleteRecords,
+        API.DeleteRecordsRequest(partitions: [
+          .init(topicID: topic.id.bytes, partition: item.partition, before: item.before)
+        ]),
         local: { [self] in try await deleteRecords(item, place, unless: $0) },
         remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
@@ -141,6 +145,11 @@ extension BrokerCalls {
         throw Refusal(.invalidRequest, "the offset to delete up to is missing", field: "partitions.before")
       }
       partition.lane.recordDeletions.add(of: partition, before: wanted, unless: givenUp) { result in
+        if case .failure(let refusal) = result, refusal.reason == .offsetOutOfRange, let wanted, wanted >= .zero,
+          !partition.lane.lease.holds
+        {
+          return completion(.failure(partition.anotherMayLead(wanted)))
+        }
         completion(
           result.map { start in
             API.DeletedRecords(
@@ -198,6 +207,7 @@ extension BrokerCalls {
   ) async throws -> Answer {
     try await routing.route(
       context.ofPart, responsible: { () throws(Refusal) in try self.responsible(for: place) },
+      mayRepeat: { CallRouting.isPassing($0) || self.isLeaderBehind(Refusal($0), of: place) },
       local: { try await withCancellationLatch(local) }
     ) { channel, options in
       try await channel.respond(method, request, options: options).map(remote)

@@ -237,9 +237,10 @@ final class ConsumeCursor {
     let since = lostSince ?? context.loop.now
     lostSince = since
     let canPass =
-      (refusal.reason.passesWithAnotherLeader || isMendedElsewhere(refusal)) && calls.routing.mayForward(context)
+      (refusal.reason.passesWithAnotherLeader || calls.isLeaderBehind(refusal, of: place) || isMendedElsewhere(refusal))
+      && calls.routing.mayForward(context)
       || isBeginningGone(refusal) || lacksMemory
-    let patience = refusal.reason == .unknownLeaderEpoch && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
+    let patience = refusal.reason.mayBeOfOldMetadata && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
     guard canPass, context.loop.now - since < patience else {
       let refusal = calls.withLeaderAddress(refusal, of: place)
       if isReading { owner?.took(.failed(refusal), self) } else { owner?.fail(self, refusal) }

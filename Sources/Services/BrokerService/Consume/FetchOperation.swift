@@ -51,6 +51,8 @@ final class FetchOperation: CursorOwner {
   private var hasFailures = false
   /// True once the answer waits only for silent partitions, and their time is running.
   private var isSilenceTimed = false
+  /// When a partition of this broker last answered. Thousands on other loops take their time, one after another.
+  private var answeredHereAt = Instant(0)
   private var timers: [LoopTimer] = []
   private var ending: Int?
   private var keptAlive: FetchOperation?
@@ -205,6 +207,7 @@ final class FetchOperation: CursorOwner {
   func took(_ step: ReadStep, _ cursor: ConsumeCursor) {
     guard keptAlive != nil, cursor === reading else { return }
     reading = nil
+    if cursor.relay == nil, turns.silent.contains(cursor.index), case .answer = step { answeredHereAt = call.loop.now }
     switch step {
     case .answer(let answer, let packed, _):
       take(answer, answer.records.isEmpty ? packed : PackedRecords(fetched: answer.records), cursor)
@@ -281,6 +284,8 @@ final class FetchOperation: CursorOwner {
       // There is nothing to answer with yet, so hold the call until its deadline.
       return after(Self.silenceMax) { $0.endSilence() }
     }
+    let left = answeredHereAt + Self.silenceMax - call.loop.now
+    if left > .zero, let reading, reading.relay == nil { return after(left) { $0.endSilence() } }
     giveUpSilent(Refusal(.leaderNotAvailable, "the partition's leader has not answered in time"))
   }
 

@@ -122,6 +122,7 @@ struct ProduceForwarding: Sendable {
     // The leader slows down its own clients instead of refusing them, but not a broker. An attempt that runs out of time
     // would turn the refusal into doubt.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
+    if let refusal, calls.isLeaderBehind(refusal, of: place) { return true }
     guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
     return switch refusal?.reason {
     case .outcomeUnknown: true

@@ -102,7 +102,7 @@ public struct CallRouting: Sendable {
       }
       let next = monotonicNow() + Self.retryAfter
       guard mayForward, mayRepeat(problem), !Task.isCancelled, next < deadline,
-        next - began < Self.metadataLagMax || !Self.isOfUnknownEpoch(problem)
+        next - began < Self.metadataLagMax || !Self.isOfOldMetadata(problem)
       else { throw problem }
       if view.isOver { throw Refusal(.shuttingDown, "this node is stopping") }
       try await Task.sleep(for: Self.retryAfter)
@@ -144,8 +144,8 @@ public struct CallRouting: Sendable {
   /// True if a call has ended without the other node's refusal, although it may have been done there.
   public static func leavesOutcomeOpen(_ status: Status) -> Bool { status.refusal == nil && !status.isUnprocessed }
 
-  private static func isOfUnknownEpoch(_ error: any Error) -> Bool {
-    ((error as? Refusal) ?? (error as? Status)?.refusal)?.reason == .unknownLeaderEpoch
+  private static func isOfOldMetadata(_ error: any Error) -> Bool {
+    ((error as? Refusal) ?? (error as? Status)?.refusal)?.reason.mayBeOfOldMetadata == true
   }
 
   /// The options for forwarding a call, which name the original caller.
@@ -172,4 +172,9 @@ private func firstOf<R: Sendable>(
     }
     throw CancellationError()
   }
+}
+
+extension ErrorReason {
+  /// True for refusals that a node gives while it has not learned of a new leader, topic or partition.
+  public var mayBeOfOldMetadata: Bool { [.unknownLeaderEpoch, .unknownTopic, .partitionOutOfRange].contains(self) }
 }
