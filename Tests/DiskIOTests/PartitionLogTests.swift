@@ -380,7 +380,7 @@ struct PartitionLogTests {
     let configuration = LogConfiguration(checkpointBytes: 64 * 1000, retentionAge: nil)
     let log = try await bench.open(folder, 0, configuration)
     _ = try await log.append([batch(1, bytes: 2000)])
-    try await log.get { $0.applyRetention(now: wallClock(), highWatermark: .zero) }
+    try await log.get { $0.tidy() }
     _ = try await log.append([batch()])
     let again = try await bench.open(folder, 0, configuration)
     #expect(try again.report?.scannedBytes == batch().count)

@@ -1,6 +1,9 @@
 """Retention, compaction and scrubbing get their turns on a broker with one loop, and leave writers theirs."""
 
 import os
+import shutil
+import signal
+import time
 import uuid
 from pathlib import Path
 
@@ -9,7 +12,7 @@ import pytest
 
 from Harness import kafka
 from Harness.bombs import MIB
-from Harness.cluster import Cluster, peak_bytes, resident_bytes, until
+from Harness.cluster import Cluster, peak_bytes, resident_bytes, suspend, until
 from Harness.stubs import broker, types
 
 SETTINGS = {
@@ -57,6 +60,40 @@ def test_writes_go_on_while_thousands_of_partitions_expire(cluster):
 
     until("all have expired", has_expired, 120)
     assert seen - {0, 1000}, "no write was acknowledged between the first partition and the last"
+
+
+@pytest.mark.parametrize("cluster", [{"NEWSWIRE_BROKERS_LEASE": "2s"}], indirect=True)
+@pytest.mark.parametrize("policy", ["delete", "compact"])
+def test_nothing_is_removed_by_settings_that_may_have_changed_unheard(cluster, policy):
+    space = shutil.disk_usage(cluster.data)
+    if space.free < space.total / 8:
+        pytest.skip("a broker whose disk is nearly full does not wait")
+    configs = {"cleanup.policy": policy, "retention.ms": "1", "segment.ms": "1000", "max.compaction.lag.ms": "1000"}
+    cluster.create_topic("kept", **configs)
+    write(cluster, "kept", [types.Record(key=b"k", value=b"v")])
+
+    def is_kept():
+        request = broker.FetchRequest(partitions=[broker.FetchPartition(topic="kept", offset=1)])
+        return 1 in (record.offset for record in cluster.broker().Fetch(request, timeout=10).partitions[0].records)
+
+    suspend(cluster.pid("coordinator-1"))
+    try:
+        time.sleep(2.5)
+        write(cluster, "kept", [types.Record(key=b"k", value=b"v")] * 2)
+        time.sleep(3)
+        assert is_kept()
+    finally:
+        os.kill(cluster.pid("coordinator-1"), signal.SIGCONT)
+    until("the record is removed", lambda: not is_kept())
+
+
+def test_a_short_retention_takes_effect_within_seconds_by_default(tmp_path):
+    with Cluster(tmp_path) as usual:
+        usual.create_topic("brief", **{"retention.ms": "1"})
+        usual.create_topic("small", **{"retention.bytes": "1", "segment.bytes": "1024"})
+        for topic in ("brief", "small") * 3:
+            write(usual, topic, [types.Record(value=bytes(1000))])
+        until("both have deleted", lambda: log(usual, "brief").log_start_offset and log(usual, "small").log_start_offset, 20)
 
 
 def test_a_compaction_ends_although_retention_deletes_a_segment_every_second(cluster):

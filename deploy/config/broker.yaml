@@ -35,8 +35,8 @@ data:
     - /var/lib/newswire/broker
 
 retention:
-  # How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. A shorter
-  # interval frees space sooner.
+  # How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. Default: 5s
+  # for topics with retention.bytes or a retention.ms under an hour, and 5m for all others.
   # check-interval: 5m
 
 producers:
@@ -47,7 +47,7 @@ producers:
 compaction:
   # How often the broker looks for logs of compacted topics that are due for cleaning, according to the topics'
   # min.cleanable.dirty.ratio, min.compaction.lag.ms and max.compaction.lag.ms.
-  # check-interval: 15s
+  # check-interval: 5s
   # How many bytes per second compaction reads and writes in total. A lower rate leaves more disk and CPU time to
   # producers and consumers.
   # bytes-per-second: 64MiB

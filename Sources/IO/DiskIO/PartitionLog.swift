@@ -236,23 +236,25 @@ public final class PartitionLog {
     owner?.logProgressed(nil)
   }
 
-  /// Deletes segments below `highWatermark` that the configuration no longer keeps, and takes a checkpoint if enough
-  /// has been written since the last one. Call it periodically.
+  /// Deletes segments below `highWatermark` that the configuration no longer keeps. Call it periodically.
   ///
   /// Nothing is deleted during a compaction, which would have to begin again.
   public func applyRetention(now: Timestamp, highWatermark: Offset) {
-    let start = log.logStartOffset
     compaction.hasPutOffRetention = compaction.breakOff != nil
+    guard !compaction.hasPutOffRetention else { return }
+    let start = log.logStartOffset
+    decide { $0.applyRetention(now: now, highWatermark: min(highWatermark, $0.syncedEnd.offset), into: &$1) }
+    if log.logStartOffset > start { owner?.logProgressed(nil) }
+  }
+
+  /// Takes a checkpoint if that is worth it, or else syncs, and frees a tail that nobody reads. Call it periodically.
+  public func tidy() {
     decide { log, effects in
-      if !compaction.hasPutOffRetention {
-        log.applyRetention(now: now, highWatermark: min(highWatermark, log.syncedEnd.offset), into: &effects)
-      }
       log.takeCheckpoint(into: &effects)
       // Only what is synced can be deleted, and with `flush=os` nobody else asks for that.
       if effects.isEmpty { log.sync(into: &effects) }
     }
     tail.rest()
-    if log.logStartOffset > start { owner?.logProgressed(nil) }
   }
 
   /// Roughly how many bytes would have to be read after a crash.

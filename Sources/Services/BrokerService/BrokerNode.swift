@@ -46,17 +46,17 @@ public final class BrokerNode: NodeService {
       meaning: "The folders for logs, ideally one per disk. Created if their parent exists; only one process at a time "
         + "can use them. A folder keeps its identity wherever it is mounted.")
     static let retention = ConfigurationKey(
-      "retention.check-interval", .duration(.seconds(1) ... .seconds(86_400)), default: "5m",
+      "retention.check-interval", .duration(.seconds(1) ... .seconds(86_400)), example: "5m",
       meaning:
-        "How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. A shorter "
-        + "interval frees space sooner.")
+        "How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. Default: "
+        + "5s for topics with retention.bytes or a retention.ms under an hour, and 5m for all others.")
     static let producers = ConfigurationKey(
       "producers.expire-after", .duration(.seconds(1) ... .seconds(365 * 86_400)), default: "1d",
       meaning:
         "How long a partition remembers a producer that writes nothing to it. After that, the producer's retries may "
         + "be written twice. Checked every retention.check-interval.")
     static let compactionInterval = ConfigurationKey(
-      "compaction.check-interval", .duration(.milliseconds(100) ... .seconds(86_400)), default: "15s",
+      "compaction.check-interval", .duration(.milliseconds(100) ... .seconds(86_400)), default: "5s",
       meaning:
         "How often the broker looks for logs of compacted topics that are due for cleaning, according to the topics' "
         + "min.cleanable.dirty.ratio, min.compaction.lag.ms and max.compaction.lag.ms.")
@@ -207,18 +207,20 @@ public final class BrokerNode: NodeService {
     directory.loop.execute { [loop = directory.loop] in
       _ = loop.schedule(every: BrokerLane.restInterval, CompressionCodec.rest)
     }
-    let interval = environment.configuration.value(Keys.retention)
+    let interval = environment.configuration[Keys.retention]
     let expireAfter = environment.configuration.value(Keys.producers)
     let (compactor, compaction) = (compactor, environment.configuration.value(Keys.compactionInterval))
     for lane in lanes.all {
       lane.execute { [sizes] lane in
         lane.start()
         _ = lane.loop.schedule(every: LedSizes.interval) { sizes.note(lane.takeLedSizes()) }
-        let retaining = Sweep(lane) { $0.applyRetention() }
-        _ = lane.loop.schedule(every: interval) {
-          retaining.begin(lane.partitions.keys)
+        let tidying = Sweep(lane) { $0.tidy() }
+        _ = lane.loop.schedule(every: interval ?? .seconds(300)) {
+          tidying.begin(lane.partitions.keys)
           lane.forgetProducers(before: Timestamp(wallClock().rawValue - expireAfter.milliseconds))
         }
+        let retaining = Sweep(lane) { $0.applyRetention() }
+        if interval == nil { _ = lane.loop.schedule(every: .seconds(5)) { retaining.begin(lane.shortLived) } }
         let compacting = Sweep(lane) { $0.compactIfDue(by: compactor) }
         _ = lane.loop.schedule(every: compaction) { compacting.begin(lane.compacted.sorted()) }
       }
@@ -264,12 +266,14 @@ public final class BrokerNode: NodeService {
     await end(running.withLock { $0.tasks })
     directory.execute { $0.close() }
     compactor.stop()
-    let closed = await lanes.onAll { lane, done in lane.closeAll { done($0) } }
+    let unclean = Set(await lanes.onAll { lane, done in lane.closeAll { done($0) } }.joined())
     lanes.stopDisks()
     // What an earlier process has left open must be reported first. If noting fails, the next start only assumes more
     // losses than there are.
-    if closed.allSatisfy(\.self), health.unsyncedLogs.isEmpty {
-      for folder in folders.all where health.failure(of: folder.id) == nil { try? folder.closedAll() }
+    if health.unsyncedLogs.isEmpty {
+      for folder in folders.all where !unclean.contains(folder.id) && health.failure(of: folder.id) == nil {
+        try? folder.closedAll()
+      }
     }
     for folder in folders.all {
       if health.failure(of: folder.id) == nil, folder.hasUnnotedRemovals { try? folder.noteRemoved() }

@@ -51,6 +51,8 @@ final class BrokerLane {
   private var resized: Set<TopicPartition> = []
   /// Replicas of compacted topics.
   private(set) var compacted: Set<TopicPartition> = []
+  /// Replicas of topics that limit their size, or keep records for less than an hour.
+  private(set) var shortLived: Set<TopicPartition> = []
   /// Replicas whose logs could not be opened, with the reason.
   private var failures: [TopicPartition: Refusal] = [:]
   /// Callbacks for when the broker begins to stop.
@@ -287,15 +289,14 @@ final class BrokerLane {
     let partition = LocalPartition(opened, in: folder, on: self, of: broker, assignment)
     partitions[assignment.place] = partition
     leaveIfFailed(partition)
-    noteCompaction(of: assignment.place)
+    noteCleanup(of: assignment.place)
   }
 
-  private func noteCompaction(of place: TopicPartition) {
-    if partitions[place]?.log.configuration.compaction == nil {
-      compacted.remove(place)
-    } else {
-      compacted.insert(place)
-    }
+  private func noteCleanup(of place: TopicPartition) {
+    let rules = partitions[place]?.log.configuration
+    let isShortLived = rules?.retentionBytes != nil || rules?.retentionAge.map { $0 < .seconds(3600) } == true
+    if rules?.compaction != nil { compacted.insert(place) } else { compacted.remove(place) }
+    if isShortLived { shortLived.insert(place) } else { shortLived.remove(place) }
   }
 
   func add(_ failure: Refusal, for place: TopicPartition) { failures[place] = failure }
@@ -303,7 +304,7 @@ final class BrokerLane {
   func update(_ assignment: ReplicaAssignment) {
     change(assignment.place, to: assignment.state) { [self] in
       partitions[assignment.place]?.update(assignment)
-      noteCompaction(of: assignment.place)
+      noteCleanup(of: assignment.place)
     }
   }
 
@@ -323,7 +324,7 @@ final class BrokerLane {
     guard let partition = partitions.removeValue(forKey: place) else { return completion() }
     partition.resign()
     partition.leave()
-    noteCompaction(of: place)
+    noteCleanup(of: place)
     resized.insert(place)
     replication.forget(place)
     if isKept { partition.log.close { _ in completion() } } else { partition.log.abandon(completion: completion) }
@@ -388,8 +389,8 @@ final class BrokerLane {
     drained()
   }
 
-  /// Closes all logs. `completion` runs when that is done, and learns whether it succeeded.
-  func closeAll(completion: @escaping (_ isClean: Bool) -> Void) {
+  /// Closes all logs. `completion` runs when that is done, and learns in which folders it has failed.
+  func closeAll(completion: @escaping (_ unclean: Set<UUID128>) -> Void) {
     stopping.set()
     scrubber.stop()
     replication.close()
@@ -397,20 +398,20 @@ final class BrokerLane {
     let closing = replicas
     partitions = PartitionMap()
     var left = closing.count
-    guard left > 0 else { return completion(true) }
+    guard left > 0 else { return completion([]) }
     // A log that waits for room is closed without a sync.
-    var isClean = closing.allSatisfy { $0.log.state == .open }
+    var unclean = Set(closing.filter { $0.log.state != .open }.map(\.folder))
     for partition in closing {
       partition.resign()
       partition.log.close { [self] result in
         if case .failure(let failure) = result {
-          isClean = false
+          unclean.insert(partition.folder)
           logger.error("log not closed", ["partition": "\(partition.place)", "cause": "\(failure)"])
         }
         left -= 1
         guard left == 0 else { return }
         visits = VisitWheel()
-        completion(isClean)
+        completion(unclean)
       }
     }
   }

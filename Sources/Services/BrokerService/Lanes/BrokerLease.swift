@@ -31,8 +31,8 @@ final class BrokerLease: Sendable {
     return monotonicNow() < end
   }
 
-  /// True if metadata up to `end` includes everything decided before `moment`.
-  func isKnown(at moment: Instant, by end: MetadataOffset) -> Bool {
+  /// True if metadata up to `end` includes everything decided before `moment`, or before the lease was last renewed.
+  func isKnown(at moment: Instant = Instant(0), by end: MetadataOffset) -> Bool {
     guard holds, let answered = state.withLock({ $0.answered }) else { return false }
     return answered.sentAt >= moment && answered.metadataEnd <= end
   }

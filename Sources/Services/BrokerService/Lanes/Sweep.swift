@@ -1,3 +1,4 @@
+internal import ClusterMetadata
 internal import DiskIO
 internal import Model
 internal import Partition
@@ -55,13 +56,26 @@ final class Sweep {
 extension LocalPartition {
   /// Deletes what the topic's retention no longer keeps. A follower leaves that to its leader.
   func applyRetention() {
-    guard let highWatermark = state.highWatermark else { return takeCheckpoint() }
+    guard let highWatermark = state.highWatermark, mayRemoveRecords else { return }
     log.applyRetention(now: wallClock(), highWatermark: highWatermark)
+  }
+
+  /// Applies retention, and makes what has been written durable.
+  func tidy() {
+    applyRetention()
+    if state.highWatermark == nil { takeCheckpoint() } else { log.tidy() }
   }
 
   /// Queues the log for compaction if it is due.
   func compactIfDue(by compactor: Compactor) {
     if log.hasPutOffRetention { applyRetention() }
-    log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark)
+    if mayRemoveRecords { log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark) }
+  }
+
+  /// False while this broker may have missed a change of the topic's settings that keeps the records. What it removed
+  /// would be lost everywhere once it leads. A disk that is filling up cannot wait for the coordinator.
+  private var mayRemoveRecords: Bool {
+    lane.lease.isKnown(by: lane.image.endOffset)
+      && lane.image.topic(place.topic)?.configuration == state.configuration || lane.health.lacksRoom(folder)
   }
 }

@@ -106,6 +106,9 @@ final class DiskHealth: Sendable {
   /// Notes how many bytes balancing may add to the folder.
   func note(_ folder: UUID128, roomBytes: Int) { state.withLock { $0.rooms[folder] = roomBytes } }
 
+  /// True if the folder is nearly full.
+  func lacksRoom(_ folder: UUID128) -> Bool { state.withLock { $0.full[folder] != nil || $0.rooms[folder] ?? 0 < 0 } }
+
   /// How many bytes fit into each of the usable folders; nil if unknown.
   var roomBytes: Int? { state.withLock { $0.rooms }.filter { problem(of: $0.key) == nil }.values.min() }
 
