@@ -85,6 +85,11 @@ def test_a_measurement_ends_when_its_time_is_over(newswire):
         assert 0 < result["records"] < 10_000_000 and 0.9 < result["seconds"] < 10
 
 
+def test_a_time_limit_alone_is_not_cut_short_by_the_usual_number_of_records(newswire):
+    result = report(newswire, "latency", "--rate", 6000, "--seconds", 2, "--record-bytes", 8, "--linger", "5ms")["results"][0]
+    assert result["records"] > 10_000
+
+
 def test_reading_and_the_whole_way_are_measured(newswire):
     result = report(newswire, "consume", "--records", 5000)["results"][0]
     assert result["records"] >= 5000 and "latency_ms" not in result
@@ -114,7 +119,7 @@ def test_what_would_spoil_a_measurement_is_refused_before_it(newswire, tmp_path)
     status, _, complaint = newswire(*long, "--compare", tmp_path / "missing.json")
     assert status == 1 and "missing.json" in complaint
     assert newswire("bench", "end-to-end", "--producers", 64)[0] == 2
-    for words, reason in ((("consume", "--rate", 10), "full speed"), (("limit", "--rate", 10), "--only answered"),
+    for words, reason in ((("consume", "--rate", 10), "--rate"), (("limit", "--rate", 10), "--only answered"),
                           (("consume", "--warm-memory", "1000GB"), "lower --warm-memory")):
         status, _, complaint = newswire("bench", *words)
         assert status == 2 and reason in complaint

@@ -206,6 +206,16 @@ def spoil_second_of_three(cluster, name, place):
     return batch
 
 
+def test_verify_says_that_it_has_repaired_a_file(alone, name):
+    topic = uuid.UUID(bytes=alone.create_topic(name).topic_id)
+    alone.broker().Produce(broker.ProduceRequest(topic=name, batches=kafka.encode([kafka.Record(b"v")]), partition=0), timeout=20)
+    (manifest,) = Path(alone.data).rglob(f"{topic}-0/manifest")
+    manifest.write_bytes(b"rot")
+    first, second = (alone.run("partitions", "verify", name) for _ in range(2))
+    assert first.returncode == 0 and b"equal; 1 files repaired" in first.stdout, first
+    assert b"repaired" not in second.stdout
+
+
 @PLACES
 def test_verify_finds_a_batch_that_has_rotted_in_the_page_cache(alone, name, place):
     spoil_second_of_three(alone, name, place)

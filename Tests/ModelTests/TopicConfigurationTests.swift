@@ -48,11 +48,17 @@ struct TopicConfigurationTests {
     #expect((1...3).map { two.insyncReplicasMin(replicationFactor: $0) } == [1, 2, 2])
   }
 
+  @Test("takes the largest number for a time, which means never in Kafka")
+  func never() throws {
+    let configuration = try TopicConfiguration(overrides: ["max.compaction.lag.ms": "\(Int64.max)"])
+    #expect(configuration.compactionLagMax == .milliseconds(Int64.max / 1_000_000))
+  }
+
   @Test(
     "a value out of range is refused, naming the key, the value and what is allowed",
     arguments: [
       ("segment.bytes", "12"), ("segment.bytes", "-1"), ("segment.bytes", "1e6"), ("segment.bytes", ""),
-      ("retention.ms", "-2"), ("retention.ms", "9223372036854775807"), ("retention.ms", "1 day"),
+      ("retention.ms", "-2"), ("retention.ms", "9223372036854775808"), ("retention.ms", "1 day"),
       ("cleanup.policy", "shred"), ("cleanup.policy", ""), ("cleanup.policy", "delete,delete"),
       ("min.cleanable.dirty.ratio", "1.5"), ("min.cleanable.dirty.ratio", "nan"), ("flush", "Disk"),
       ("min.insync.replicas", "0"), ("min.insync.replicas", "most"), ("max.message.bytes", "99999999999999999999"),

@@ -20,6 +20,13 @@ struct CompactionWordsTests {
       CompactionWords.text(compaction, now: 10_000) == "cleaned to \(cleanedEnd), 0% dirty; last cleaning \(words)")
   }
 
+  @Test("says what records wait for that are neither clean nor dirty")
+  func waiting() {
+    let compaction = LogCompaction(NewswireV1.LogCompaction())
+    #expect(CompactionWords.waiting(compaction, end: 5).contains("segment.ms"))
+    #expect(CompactionWords.waiting(compaction, end: 0).isEmpty)
+  }
+
   @Test("counts progress against what was dirty at the start, not against what still is")
   func progress() {
     let run = NewswireV1.CompactionRun(targetEndOffset: 90, passBytes: 1000, readBytes: 1500, passDirtyBytes: 1000)

@@ -59,7 +59,10 @@ public struct TopicConfiguration: Hashable, Sendable {
       func text(_ key: TopicConfigurationKey) -> String { checked[key] ?? key.entry.defaultValue }
       func number(_ key: TopicConfigurationKey) -> Int64? { Int64(text(key)).flatMap { $0 < 0 ? nil : $0 } }
       func bytes(_ key: TopicConfigurationKey) -> Int { Int(number(key) ?? .max) }
-      func duration(_ key: TopicConfigurationKey) -> Duration? { number(key).map { .milliseconds($0) } }
+      // Kafka's users write the largest number for "never". 292 years are as good, and fit into nanoseconds.
+      func duration(_ key: TopicConfigurationKey) -> Duration? {
+        number(key).map { .milliseconds(min($0, .max / 1_000_000)) }
+      }
 
       cleanupPolicy =
         switch Set(words(text(.cleanupPolicy))) {
@@ -135,8 +138,10 @@ public struct TopicConfiguration: Hashable, Sendable {
     var checked: [TopicConfigurationKey: String] = [:]
     for (name, value) in overrides.sorted(by: { $0.key < $1.key }) {
       guard let key = TopicConfigurationKey(rawValue: name) else {
+        let known = TopicConfigurationKey.allCases.map(\.rawValue).joined(separator: ", ")
         throw Refusal(
-          .invalidConfiguration, "there is no topic configuration \"\(name.cut(toBytes: 100))\"", field: name)
+          .invalidConfiguration, "there is no topic configuration \"\(name.cut(toBytes: 100))\", only \(known)",
+          field: name)
       }
       try key.check(value)
       checked[key] = value

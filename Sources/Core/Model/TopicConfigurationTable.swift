@@ -59,9 +59,6 @@ extension TopicConfigurationKey {
     public let meaning: String
   }
 
-  private static let milliseconds = 0...Int64.max / 1_000_000
-  private static let bytes = 0...Int64.max
-
   /// The table entry for this key.
   public var entry: Entry {
     switch self {
@@ -76,7 +73,7 @@ extension TopicConfigurationKey {
         meaning: "the compression of stored record batches; producer: as the producer sent them")
     case .deleteRetention:
       Entry(
-        kind: .integer(Self.milliseconds), unit: "milliseconds", defaultValue: "86400000",
+        kind: .integer(0...Int64.max), unit: "milliseconds", defaultValue: "86400000",
         meaning: "how long a compacted topic keeps tombstones, so that slow consumers see the deletions")
     case .flush:
       Entry(
@@ -88,7 +85,7 @@ extension TopicConfigurationKey {
         meaning: "how many bytes of the log one entry of the offset index covers")
     case .maxCompactionLag:
       Entry(
-        kind: .integer(1...Int64.max / 1_000_000, unlimited: true), unit: "milliseconds", defaultValue: "-1",
+        kind: .integer(1...Int64.max, unlimited: true), unit: "milliseconds", defaultValue: "-1",
         meaning: "the longest time that a record may remain uncompacted")
     case .maxMessageBytes:
       Entry(
@@ -104,7 +101,7 @@ extension TopicConfigurationKey {
         meaning: "the uncompacted share of the log at which compaction starts")
     case .minCompactionLag:
       Entry(
-        kind: .integer(Self.milliseconds), unit: "milliseconds", defaultValue: "0",
+        kind: .integer(0...Int64.max), unit: "milliseconds", defaultValue: "0",
         meaning: "the shortest time before a record may be compacted")
     case .minInsyncReplicas:
       Entry(
@@ -112,11 +109,11 @@ extension TopicConfigurationKey {
         meaning: "how many replicas must hold a record before acks=all is answered; all, if there are fewer")
     case .retentionBytes:
       Entry(
-        kind: .integer(Self.bytes, unlimited: true), unit: "bytes", defaultValue: "-1",
+        kind: .integer(0...Int64.max, unlimited: true), unit: "bytes", defaultValue: "-1",
         meaning: "the size at which a partition's oldest segments are deleted")
     case .retention:
       Entry(
-        kind: .integer(Self.milliseconds, unlimited: true), unit: "milliseconds", defaultValue: "604800000",
+        kind: .integer(0...Int64.max, unlimited: true), unit: "milliseconds", defaultValue: "604800000",
         meaning: "how long records are kept before their segment is deleted")
     case .segmentBytes:
       Entry(
@@ -124,7 +121,7 @@ extension TopicConfigurationKey {
         meaning: "the size at which the log starts a new segment file; a larger batch gets one of its own")
     case .segmentAge:
       Entry(
-        kind: .integer(1...Int64.max / 1_000_000), unit: "milliseconds", defaultValue: "604800000",
+        kind: .integer(1...Int64.max), unit: "milliseconds", defaultValue: "604800000",
         meaning: "the age at which the log starts a new segment file, by the broker's clock")
     }
   }

@@ -5,7 +5,13 @@ internal import Runtime
 /// Describes how far replicas have been compacted.
 enum CompactionWords {
   static func text(_ replicas: [Int32: LogDescription]) -> String {
-    byBroker(replicas.compactMapValues { $0.compaction.map { text($0) } })
+    byBroker(replicas.compactMapValues { log in log.compaction.map { text($0) + waiting($0, end: log.highWatermark) } })
+  }
+
+  /// Says why records are not dirty although they have not been cleaned.
+  static func waiting(_ compaction: LogCompaction, end: Int64) -> String {
+    guard compaction.dirtyBytes == 0, compaction.run == nil, end > compaction.cleanedEndOffset else { return "" }
+    return "; the rest waits for segment.ms, segment.bytes or min.compaction.lag.ms"
   }
 
   static func text(_ compaction: LogCompaction, now: Int64 = wallClock().rawValue) -> String {

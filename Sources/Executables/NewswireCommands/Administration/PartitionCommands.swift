@@ -137,7 +137,7 @@ enum PartitionCommands {
   }
 
   /// The brokers' descriptions of a topic's replicas, by partition and broker, and the brokers that gave none.
-  private static func logs(
+  static func logs(
     of topic: String, on brokers: Set<Int32>, _ client: NewswireClient
   ) async -> (logs: [Int32: [Int32: LogDescription]], silent: [Int32]) {
     var (logs, silent): ([Int32: [Int32: LogDescription]], [Int32]) = ([:], [])

@@ -15,6 +15,10 @@ enum VerifyCommand {
   static let command = Command(
     "verify",
     summary: "compare a topic's replicas byte for byte up to the high watermark; compacted parts by checksum only",
+    details: """
+      Reads every replica now. A damaged index or manifest is repaired, and damaged records are fetched again from another
+      replica. Brokers do the same by themselves, slowly, every scrub.interval (seven days).
+      """,
     arguments: [CommonOptions.topic], options: [only, CommonOptions.output],
     examples: [
       .init("verify all partitions of a topic", "newswire partitions verify news"),
@@ -30,6 +34,9 @@ enum VerifyCommand {
       var reports: [ReplicaReport] = []
       var unreachable: Findings = [:]
       for partition in chosen { reports.append(await verify(partition, of: name, client, &unreachable)) }
+      let answering = Set(reports.flatMap(\.logs.keys)).subtracting(unreachable.keys)
+      let (afterwards, _) = await PartitionCommands.logs(of: name, on: answering, client)
+      for index in reports.indices { reports[index].afterwards = afterwards[reports[index].partition.partition] ?? [:] }
       try arguments.show(text: text(reports), json: json(name, reports))
       let bad = reports.filter { !$0.isEqual }.map { "\($0.partition.partition)" }
       guard bad.isEmpty else {
@@ -163,6 +170,13 @@ struct ReplicaReport: Sendable {
   let comparedBytes: Int64
   let logs: [Int32: LogDescription]
   let findings: [Int32: ReplicaComparison.Finding]
+  /// The replicas as they were when all had been compared.
+  var afterwards: [Int32: LogDescription] = [:]
+
+  /// How many indexes and manifests the broker has repaired meanwhile.
+  private func repairedCount(at broker: Int32) -> Int64 {
+    max(0, (afterwards[broker]?.scrub?.mendedCount ?? 0) - (logs[broker]?.scrub?.mendedCount ?? 0))
+  }
 
   /// True if all replicas are known to be identical.
   var isEqual: Bool { partition.replicas.allSatisfy { findings[$0] == .equal } }
@@ -190,7 +204,7 @@ struct ReplicaReport: Sendable {
 
   func words(of broker: Int32) -> String {
     switch findings[broker] {
-    case .equal: "equal"
+    case .equal: repairedCount(at: broker) > 0 ? "equal; \(repairedCount(at: broker)) files repaired" : "equal"
     case .behind(let end): "behind: ends at offset \(end)"
     case .differs(let offset): "DIFFERS from offset \(offset)"
     case .damaged(let offset, let finding): "DAMAGED\(offset.map { " at offset \($0)" } ?? ""): \(finding)"
@@ -223,7 +237,8 @@ struct ReplicaReport: Sendable {
       }
     return [
       "broker": JSON(broker), "result": .string(result), "offset": JSON(offset),
-      "message": .string(words(of: broker)), "role": .string(role(of: broker)),
+      "message": .string(words(of: broker)), "repaired_files": JSON(repairedCount(at: broker)),
+      "role": .string(role(of: broker)),
       "in_sync": .bool(partition.inSyncReplicas.contains(broker)), "log_start_offset": JSON(log?.logStartOffset),
       "log_end_offset": JSON(log?.logEndOffset), "high_watermark": JSON(log?.highWatermark),
       "size_bytes": JSON(log?.sizeBytes), "folder": JSON(log?.folder?.path),

@@ -103,15 +103,14 @@ enum BenchCommands {
 
   // MARK: consume
 
-  private static let consumeTable = BenchOptions.Table(records: "1000000")
+  private static let consumeTable = BenchOptions.Table(records: "1000000", writes: false)
   private static let consume = Command(
     "consume", summary: "measure reading",
     details: "Reads --records records from the beginning of the topic; missing ones are written first, for at most "
       + "--seconds.",
     options: consumeTable.ofReading, examples: [.init("read many records", "newswire bench consume --records 2000000")],
     action: action(consumeTable) { client, configuration, options in
-      guard options.rate == nil else { throw UsageError("reading is measured at full speed; drop --rate") }
-      return try await options.withTopic(client) { topic in
+      try await options.withTopic(client) { topic in
         [try await measureConsume(client, configuration, options, topic)]
       }
     })

@@ -21,7 +21,7 @@ struct BenchOptions: Sendable {
     "warm-up", .integer(0...1_000_000_000),
     help: "records sent before the measurement; default: a tenth of --records, for at most a tenth of --seconds")
   private static let secondsOption = CommandOption(
-    "seconds", .integer(1...86_400), help: "stop after this time, even if not all records have been sent")
+    "seconds", .integer(1...86_400), help: "measure for this long, or until --records have been sent if that is given")
   private static let brokerOption = CommandOption<Int32>(
     "broker-pid", .number(1...Int32.max), repeatable: true,
     help: "process ID of a broker on this machine, to measure its CPU cost")
@@ -38,6 +38,7 @@ struct BenchOptions: Sendable {
 
   /// More than a batch of one record takes besides the value.
   private static let framingBytesMax = 256
+  private static let recordsMax = 1_000_000_000_000
   private static let messageBytesKey = "max.message.bytes"
 
   private static let common: [any CommandLineOption] =
@@ -76,10 +77,15 @@ struct BenchOptions: Sendable {
     let rate: CommandOption<Int>
     let linger: CommandOption<Duration>
     let recordBytes: CommandOption<Int>
+    /// False if the records have to exist before the measurement, so that time alone cannot bound their number.
+    let writes: Bool
 
-    init(records: String, rate: String = "0", linger: String = "5ms", recordBytes: String = "1000") {
+    init(
+      records: String, rate: String = "0", linger: String = "5ms", recordBytes: String = "1000", writes: Bool = true
+    ) {
+      self.writes = writes
       self.records = CommandOption(
-        "records", short: "n", .integer(1...1_000_000_000_000), default: records, help: "number of records to measure")
+        "records", short: "n", .integer(1...recordsMax), default: records, help: "number of records to measure")
       self.rate = CommandOption(
         "rate", .integer(0...1_000_000_000), default: rate,
         help: "total records per second, without waiting for acknowledgements; 0: as fast as possible")
@@ -93,9 +99,9 @@ struct BenchOptions: Sendable {
       ofOneProducer + [oneAtATimeFlag, elsewhereFlag, producersOption, clientsOption]
     }
 
-    /// Leaves out `--acks`, because records can be read only once all replicas have them.
+    /// Leaves out `--acks`, because records can be read only once all replicas have them, and `--rate`.
     var ofReading: [any CommandLineOption] {
-      all.filter { $0.declaration.name != ProducerChoices.acks.declaration.name }
+      all.filter { ![ProducerChoices.acks.declaration.name, rate.declaration.name].contains($0.declaration.name) }
     }
 
     /// Leaves out the options for several producers, and for those that wait.
@@ -121,8 +127,10 @@ struct BenchOptions: Sendable {
     callersAreElsewhere = arguments.contains(Self.elsewhereFlag)
     let (seconds, rate) = (arguments[Self.secondsOption], arguments.value(table.rate))
     timeLimit = seconds.map { .seconds($0) }
-    records = Int64(min(arguments.value(table.records), rate > 0 ? seconds.map { $0 * rate } ?? .max : .max))
-    warmUp = arguments[Self.warmUpOption].map { Int64($0) } ?? records / 10
+    let isTimed = seconds != nil && !arguments.contains(table.records) && table.writes
+    let most = isTimed ? Self.recordsMax : arguments.value(table.records)
+    records = Int64(min(most, rate > 0 ? seconds.map { $0 * rate } ?? .max : .max))
+    warmUp = Int64(arguments[Self.warmUpOption] ?? min(Int(records), arguments.value(table.records)) / 10)
     warmUpLimit = arguments[Self.warmUpOption] == nil ? timeLimit.map { $0 / 10 } : nil
     warmMemory = try MemoryWarmer.checked(arguments.value(MemoryWarmer.option))
     var options = ProducerChoices.options(arguments)

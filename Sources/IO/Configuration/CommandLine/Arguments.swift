@@ -30,6 +30,9 @@ public struct Arguments: Sendable {
   /// True if the flag is given.
   public func contains(_ flag: CommandFlag) -> Bool { optionTexts[flag.declaration.name] != nil }
 
+  /// True if the option is given on the command line.
+  public func contains<Value>(_ option: CommandOption<Value>) -> Bool { optionTexts[option.declaration.name] != nil }
+
   /// The value of an argument that takes exactly one.
   public func value<Value>(_ argument: CommandArgument<Value>) -> Value {
     guard let value = all(argument).first else { preconditionFailure("\(argument.position.name) may be absent") }
