@@ -144,8 +144,10 @@ public final class Membership: Sendable {
     defer { limit.cancel() }
     await withCheckedContinuation { continuation in
       let isRegistered = state.withLock { state in
-        guard state.grant != nil, !state.isOver else { return false }
         state.wantsShutdown = true
+        // A node that has not joined yet no longer tries to.
+        if state.grant == nil { state.isOver = true }
+        guard !state.isOver else { return false }
         state.waitingToLeave.append(continuation)
         return true
       }

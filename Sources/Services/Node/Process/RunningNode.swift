@@ -121,9 +121,7 @@ struct RunningNode: Sendable {
     for await wish in wishes {
       switch wish {
       case .reloadCertificates: reloadCertificates()
-      case .stop:
-        await stop()
-        return 0
+      case .stop: return await stop() ? 0 : 1
       case .giveUp(let cause):
         logger.critical("giving up", ["cause": "\(cause)"])
         await stop()
@@ -140,7 +138,9 @@ struct RunningNode: Sendable {
     loop.execute { _ = loop.schedule(every: interval) { ServiceManager.keepAlive() } }
   }
 
-  private func stop() async {
+  /// Returns false if the service's files could not be closed in time.
+  @discardableResult
+  private func stop() async -> Bool {
     ServiceManager.stopping()
     environment.health.shutDown()
     for server in servers { server.stopListening() }
@@ -157,8 +157,10 @@ struct RunningNode: Sendable {
       }
     }
     // A loop that waits for a hanging disk would never end.
-    if await part("close", until: monotonicNow() + closeMax, { await service.stop() }) { environment.loops.stop() }
+    guard await part("close", until: monotonicNow() + closeMax, { await service.stop() }) else { return false }
+    environment.loops.stop()
     environment.logger.info("stopped", [:])
+    return true
   }
 
   /// Runs one step of the shutdown. If it misses its deadline, it is logged and left behind, and the result is false.
