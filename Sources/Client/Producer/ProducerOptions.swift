@@ -54,7 +54,8 @@ public struct ProducerOptions: Sendable {
   public var compression = Compression.none
   /// The codec's compression level; nil for its default.
   public var compressionLevel: Int?
-  /// The target size of a batch in bytes. A batch is sent when it is full or when `linger` has passed.
+  /// The target size of a batch in bytes, from 1 KiB to 3 MiB. A batch is sent when it is full or when `linger` has
+  /// passed.
   public var batchBytes = 128 << 10
   /// How long a record waits for others to join its batch; at most half of `deliveryTimeout`.
   public var linger: Duration = .milliseconds(5)
@@ -94,7 +95,7 @@ public struct ProducerOptions: Sendable {
   public init() {}
 
   var limits: RecordAccumulator.Limits {
-    let batch = max(batchBytes, 1 << 10)
+    let batch = min(max(batchBytes, 1 << 10), 3 << 20)
     return .init(
       batchBytes: batch, requestBytes: min(max(requestBytes, batch), 3 << 20), recordBytesMax: recordBytesMax,
       linger: max(min(linger, deliveryTimeout / 2), .zero), requestSpan: deliveryTimeout / 10)

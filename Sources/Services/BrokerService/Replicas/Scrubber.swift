@@ -177,8 +177,8 @@ final class Scrubber {
   }
 
   private func pause(afterReading bytes: Int) -> Duration {
-    let isQuiet = lane.writtenBytes == writtenBytes
-    writtenBytes = lane.writtenBytes
+    // The writes of all loops count, as they share the disks.
+    let isQuiet = exchange(&writtenBytes, with: lane.metrics.bytesIn.value) == writtenBytes
     let now = lane.loop.now
     var pause = Duration.zero
     settings.quota?.use(at: now) { quota in

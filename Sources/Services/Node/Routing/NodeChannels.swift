@@ -9,15 +9,14 @@ public final class NodeChannels: Sendable {
   private struct Key: Hashable {
     let host: String
     let port: UInt16
-    let loop: ObjectIdentifier
   }
 
-  /// Beyond this number, channels are closed to make room. Addresses rarely change, so few clusters get there.
+  /// Beyond this number for a loop, channels are closed to make room. Addresses rarely change, so few clusters get there.
   private static let channelsMax = 1024
 
   private let tls: TLSContext
   private let options: ChannelOptions
-  private let channels = Mutex<[Key: Channel]>([:])
+  private let channels = Mutex<[ObjectIdentifier: [Key: Channel]]>([:])
 
   /// Creates channels that use the certificate of `tls`.
   public init(tls: TLSContext) {
@@ -39,15 +38,15 @@ public final class NodeChannels: Sendable {
 
   /// The channel from `loop` to an address.
   public func channel(to address: ListenerAddress, on loop: EventLoop) -> Channel {
-    let key = Key(host: address.host, port: address.port, loop: ObjectIdentifier(loop))
+    let (key, owner) = (Key(host: address.host, port: address.port), ObjectIdentifier(loop))
     return channels.withLock { channels in
-      if let channel = channels[key] { return channel }
-      if channels.count >= Self.channelsMax, let old = channels.first {
-        channels[old.key] = nil
+      if let channel = channels[owner]?[key] { return channel }
+      if channels[owner]?.count == Self.channelsMax, let old = channels[owner]?.first {
+        channels[owner]?[old.key] = nil
         old.value.close()
       }
       let channel = Channel(host: address.host, port: Int(address.port), tls: tls, loop: loop, options: options)
-      channels[key] = channel
+      channels[owner, default: [:]][key] = channel
       return channel
     }
   }
@@ -56,7 +55,7 @@ public final class NodeChannels: Sendable {
   public func close() {
     let all = channels.withLock { channels in
       defer { channels = [:] }
-      return Array(channels.values)
+      return channels.values.flatMap(\.values)
     }
     for channel in all { channel.close() }
   }
