@@ -99,7 +99,8 @@ final class CleanedConsumerClient: PartitionClient {
   /// Starts a new pass: the next offset has been deleted, or lost in an unclean election. Any other reason for being out of range is a violation.
   private func outOfRange(_ refusal: Refusal) {
     let start = refusal.metadata["log_start_offset"].flatMap { Int64($0) }.map { Offset($0) }
-    if let start, let pass, pass.offset >= start, world.eras.latest(place).number == 0 {
+    if let start, let pass, pass.offset >= start, world.eras.latest(place) == world.eras[place, pass.source.leaderEpoch]
+    {
       world.violate(
         "ReadsAreCommitted", place,
         "a consumer at \(pass.offset) was told that it is out of range: \(refusal.message)")
