@@ -26,7 +26,7 @@ listeners:
     # advertised: the host's name and the port
 
 data:
-  # The folder for the metadata log and its snapshots. It stays small, but its disk must keep synced data.
+  # The folder for the metadata log, which is never shortened. Its disk must keep synced data.
   folder: /var/lib/newswire/coordinator
 
 brokers:

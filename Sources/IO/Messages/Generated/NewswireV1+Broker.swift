@@ -28,8 +28,8 @@ extension NewswireV1 {
   /// batch gets DUPLICATE_SEQUENCE: it is in the log, as durable as was requested. If only the first batches of a request
   /// are in the log, the retry writes the others. It must use the same batches, or it gets INVALID_REQUEST.
   ///
-  /// A request whose sequence number is too high waits up to a second for the missing ones, which may arrive by another
-  /// route (RESOURCE_EXHAUSTED if 64 wait). It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the missing
+  /// A request whose sequence number is too high waits 1 s (11 s behind a slow disk) for the missing ones, which may take
+  /// another route (RESOURCE_EXHAUSTED if 64 wait). It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the missing
   /// records, start the next epoch at sequence number 0. This fences the previous epoch (FENCED_PRODUCER_EPOCH).
   ///
   /// A partition forgets a producer that has not written to it for `producers.expire-after` (a broker setting, one day by
@@ -1047,7 +1047,7 @@ extension NewswireV1 {
 
   /// One segment of a log: a file and its indexes.
   public struct SegmentDescription: Message {
-    /// Its first offset, which is also the file's name.
+    /// Its first offset, with which its files' names begin.
     public var baseOffset: Int64 = 0
     /// The offset after its last record.
     public var endOffset: Int64 = 0
@@ -1078,7 +1078,7 @@ extension NewswireV1 {
   }
 
   /// Writes and reads records. Any broker forwards any call to the partition's leader; the trailing metadata
-  /// `newswire-node` names the node that answered (except in ProduceStream and DescribeLogs). A client that sends
+  /// `newswire-node` names the leader in Produce, else the broker called (not in ProduceStream, DescribeLogs). A client that sends
   /// `newswire-forward: never` gets NOT_LEADER instead, whose metadata has `leader_address` (`replica_address` for a rack).
   ///
   /// While a partition has no leader, calls for it are held until their deadline, but at most 30 s, and then fail with

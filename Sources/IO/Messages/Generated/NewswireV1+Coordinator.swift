@@ -720,7 +720,7 @@ extension NewswireV1 {
     public init() {}
   }
 
-  /// Changes the cluster. Any coordinator accepts any call and forwards it to the active one.
+  /// Changes the cluster. A cluster has one coordinator so far.
   ///
   /// Every change can have a `request_id`: any text of up to 64 bytes, preferably a new UUID. The cluster remembers the
   /// last 4,096 topic changes and removals of brokers with an id, and which topics each of them created, deleted or altered:
@@ -744,8 +744,8 @@ extension NewswireV1 {
     ///
     /// Errors: TOPIC_ALREADY_EXISTS, INVALID_TOPIC_NAME, INVALID_PARTITION_COUNT, INVALID_REPLICATION_FACTOR (greater than
     /// the number of brokers that are not being drained), INVALID_CONFIGURATION, BROKER_NOT_AVAILABLE (no broker can take
-    /// the partitions), UNKNOWN_BROKER (named in an assignment), RESOURCE_EXHAUSTED (the cluster would have more than
-    /// 200,000 partitions).
+    /// the partitions, or an assignment names one that is being drained), UNKNOWN_BROKER (named in an assignment),
+    /// RESOURCE_EXHAUSTED (the cluster would have more than 200,000 partitions).
     public static let createTopics = Method<NewswireV1.CreateTopicsRequest, NewswireV1.CreateTopicsResponse>(
       path: "/newswire.v1.Coordinator/CreateTopics", kind: .unary)
     /// Deletes topics with all their records. This cannot be undone.

@@ -168,8 +168,8 @@ extension NewswireV1 {
   ///
   /// A call that is refused as a whole ends with a gRPC status whose details contain a `google.rpc.ErrorInfo` of the
   /// domain "newswire". A call that can name several items succeeds, and each refused item has this message instead, with
-  /// the same information. An item without it succeeded. If an error of a single item fails the whole call (Produce,
-  /// ProduceStream and Consume of one partition), the call's comment says so.
+  /// the same information. An item without it succeeded. A Produce or Consume of one partition fails as a whole instead;
+  /// in a ProduceStream, the response's `error` is set.
   public struct ErrorDetail: Message {
     /// The gRPC status code that the item would have had as a separate call, such as 5 for NOT_FOUND. Never 0.
     public var code: Int32 = 0
