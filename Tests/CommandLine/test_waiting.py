@@ -20,6 +20,11 @@ def hung(cluster):
     until("the broker's return", cluster.is_serving)
 
 
+def test_a_writer_gives_up_after_its_timeout(topic, newswire, hung):
+    status, _, complaint = newswire("produce", topic, "--timeout", "1s", stdin="a\n", seconds=40)
+    assert status == 1, complaint
+
+
 def test_who_waits_is_told_why_and_may_give_up(cluster, topic, begin, newswire, hung, tmp_path):
     said, read, complaint = (tmp_path / name for name in ("said", "read", "complaint"))
     (tmp_path / "lines").write_text("a\n")

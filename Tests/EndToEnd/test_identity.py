@@ -84,6 +84,7 @@ def test_tls_1_2_is_refused_and_1_3_speaks_http_2(cluster, role):
             if is_welcome:
                 with context.wrap_socket(raw, server_hostname="localhost") as secure:
                     assert (secure.version(), secure.selected_alpn_protocol()) == ("TLSv1.3", "h2")
+                    assert secure.cipher()[0] == "TLS_AES_128_GCM_SHA256", "the node's choice, not the client's"
             else:
                 with pytest.raises(ssl.SSLError, match="(?i)protocol.version"):
                     context.wrap_socket(raw, server_hostname="localhost")

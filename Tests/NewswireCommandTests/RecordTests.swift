@@ -138,6 +138,7 @@ struct RecordTests {
   func places() throws {
     guard case .offset(12)? = PlaceText("12", now: 0) else { throw CommandError("not an offset") }
     guard case .timestamp(86_400_000)? = PlaceText("1970-01-02", now: 0) else { throw CommandError("not a time") }
+    guard case .timestamp(12)? = PlaceText("@12", now: 0) else { throw CommandError("not milliseconds") }
     guard case .timestamp(400_000)? = PlaceText("10m", now: 1_000_000) else { throw CommandError("not so long ago") }
     #expect(PlaceText("-1", now: 0) == nil)
     #expect(PlaceText("soon", now: 0) == nil)

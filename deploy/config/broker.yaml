@@ -36,7 +36,7 @@ data:
 
 retention:
   # How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. Default: 5s
-  # for topics with retention.bytes or a retention.ms under an hour, and 5m for all others.
+  # for uncompacted topics with retention.bytes or a retention.ms under an hour, and 5m for all others.
   # check-interval: 5m
 
 producers:

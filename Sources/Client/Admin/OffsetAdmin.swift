@@ -1,4 +1,5 @@
 internal import Messages
+internal import Model
 internal import Runtime
 
 /// The offset to look up in a partition.
@@ -86,8 +87,9 @@ extension Admin {
     }
   }
 
-  /// Throws for a partition that its topic does not have. A new one is given a moment to become known.
-  private func checkExistence(of partitions: [TopicPartition]) async throws {
+  /// Throws for a partition that its topic does not have. A new one is given a moment to become known. Also throws if a
+  /// topic is no longer the one in `ids`, which learns those that it lacks.
+  private func checkExistence(of partitions: [TopicPartition], _ ids: inout [String: TopicID]) async throws {
     let deadline = ContinuousClock.now + cluster.configuration.unknownTopicPatience
     for (topic, wanted) in Dictionary(grouping: partitions, by: \.topic).sorted(by: { $0.key < $1.key }) {
       while case let count = try await cluster.resolve(topic).partitions.count,
@@ -100,6 +102,10 @@ extension Admin {
         }
         cluster.link.execute { $0.refresh(topic) }
         try await Task.sleep(for: .milliseconds(50))
+      }
+      let id = try await cluster.resolve(topic).id
+      guard ids.updateValue(id, forKey: topic) ?? id == id else {
+        throw NewswireError(.unknownTopic, "topic \(topic) has been deleted, and another one has its name")
       }
     }
   }
@@ -115,12 +121,13 @@ extension Admin {
     let pause = RetryPause()
     var random = SystemRandom()
     var open = questions
+    var ids: [String: TopicID] = [:]
     var answers: [TopicPartition: Answer] = [:]
     var (attempt, patience) = (0, patience)
     while !open.isEmpty {
       let asked = open.keys.sorted()
       // Each time: a partition that has been deleted meanwhile will never have a leader.
-      try await checkExistence(of: asked)
+      try await checkExistence(of: asked, &ids)
       let leaders = try await cluster.run(cluster.link) { link in asked.map { link.cache.leader(of: $0) } }
       var failure = NewswireError(.leaderNotAvailable, "partition \(asked[0]) has no leader", isRetriable: true)
       let groups = Dictionary(grouping: zip(asked, leaders)) { $0.1 }

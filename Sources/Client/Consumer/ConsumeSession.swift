@@ -194,6 +194,7 @@ final class ConsumeSession {
   private func carryOnSoon() { wake(loop.now + Self.planDelay) }
 
   private func perform(_ effects: [FetchPlan.Effect]) {
+    var refreshed: Set<String> = []
     for effect in effects {
       switch effect {
       case .open(let id, let leader, let starts): open(id, leader, starts)
@@ -201,12 +202,14 @@ final class ConsumeSession {
       case .refresh(let topic): link.refresh(topic)
       case .wake(let at): wake(at)
       case .failed(let partition, let error):
-        guard error.isOfLateMetadata, outlivesTopics || link.cache.has(partition) else {
+        let isListed =
+          link.cache.has(partition) && plan.timeUnknown(partition, at: loop.now) < link.configuration.requestTimeout
+        guard error.isOfLateMetadata, outlivesTopics || isListed else {
           queue.finish(error)
           continue
         }
         // The metadata says which partitions exist, or a member's group. Until then, the broker may just be behind.
-        link.refresh(partition.topic)
+        if isListed, refreshed.insert(partition.topic).inserted { link.refresh(partition.topic) }
         let again = loop.now + Self.missingPause
         plan.retry(partition, at: again)
         wake(again)

@@ -189,6 +189,11 @@ struct FetchPlan {
   /// True if records of the topic have been read.
   func hasRead(_ topic: String) -> Bool { entries.contains { $0.key.topic == topic && $0.value.leaderEpoch != nil } }
 
+  /// For how long nodes have said that the partition does not exist.
+  func timeUnknown(_ partition: TopicPartition, at now: Instant) -> Duration {
+    now - (entries[partition]?.unknownSince ?? now)
+  }
+
   private mutating func isUnknownForGood(_ partition: TopicPartition, _ now: Instant) -> Bool {
     let since = entries[partition]!.unknownSince ?? now
     entries[partition]!.unknownSince = since
@@ -326,8 +331,8 @@ struct FetchPlan {
 }
 
 extension StartPosition {
-  /// True for an offset before the log's first record.
+  /// True if it is out of range because it lies before the log's first record. An end does so once deletion has passed it.
   fileprivate func isBefore(_ logStart: Int64?) -> Bool {
-    if case .offset(let offset) = self, let logStart { offset < logStart } else { false }
+    if case .offset(let offset) = self, let logStart { offset < logStart } else { self == .end }
   }
 }

@@ -49,7 +49,7 @@ public final class BrokerNode: NodeService {
       "retention.check-interval", .duration(.seconds(1) ... .seconds(86_400)), example: "5m",
       meaning:
         "How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. Default: "
-        + "5s for topics with retention.bytes or a retention.ms under an hour, and 5m for all others.")
+        + "5s for uncompacted topics with retention.bytes or a retention.ms under an hour, and 5m for all others.")
     static let producers = ConfigurationKey(
       "producers.expire-after", .duration(.seconds(1) ... .seconds(365 * 86_400)), default: "1d",
       meaning:

@@ -12,7 +12,7 @@ enum MoveCommands {
     details: """
       New replicas are added and catch up; the old ones are removed once the new ones are in sync. The first broker is \
       the preferred leader. Only some partitions move at a time; the others wait. 'newswire partitions list' shows the \
-      progress.
+      progress. Unless the coordinator's balance.enabled is off, it moves replicas again that are spread very unevenly.
       """,
     arguments: [moves], options: [cancel, CommonOptions.dryRun, CommonOptions.output],
     examples: [

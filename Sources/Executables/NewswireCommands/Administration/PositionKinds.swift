@@ -30,11 +30,14 @@ enum PlaceText {
   /// Milliseconds since 1970.
   case timestamp(Int64)
 
-  /// Parses a whole number as an offset, a date as a time, and a duration such as `10m` as a time before `now`.
+  /// Parses a whole number as an offset, a date or `@` and milliseconds as a time, and a duration such as `10m` as a
+  /// time before `now`.
   init?(_ text: String, now: Int64) {
     if let offset = Int64(text) {
       guard offset >= 0 else { return nil }
       self = .offset(offset)
+    } else if text.hasPrefix("@"), let time = Int64(text.dropFirst()), time >= 0 {
+      self = .timestamp(time)
     } else if let time = TimestampText.milliseconds(text) {
       self = .timestamp(time)
     } else if let ago = ValueKind<Duration>.duration().parse(text) {
@@ -64,7 +67,8 @@ extension ValueKind {
     time: @escaping @Sendable (Int64) -> Value
   ) -> ValueKind {
     ValueKind(
-      placeholder: "PLACE", expectation: "\(ends), an offset, a time such as 2026-07-01T12:00:00Z, or 10m"
+      placeholder: "PLACE",
+      expectation: "\(ends), an offset, a time such as 2026-07-01T12:00:00Z or @1782907200000, or 10m"
     ) { text in
       switch text {
       case "beginning", "earliest": return first

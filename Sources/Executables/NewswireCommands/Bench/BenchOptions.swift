@@ -21,7 +21,7 @@ struct BenchOptions: Sendable {
     "warm-up", .integer(0...1_000_000_000),
     help: "records sent before the measurement; default: a tenth of --records, for at most a tenth of --seconds")
   private static let secondsOption = CommandOption(
-    "seconds", .integer(1...86_400), help: "measure for this long, or until --records have been sent if that is given")
+    "seconds", .integer(1...86_400), help: "stop after this time; without --records, writing goes on until then")
   private static let brokerOption = CommandOption<Int32>(
     "broker-pid", .number(1...Int32.max), repeatable: true,
     help: "process ID of a broker on this machine, to measure its CPU cost")
@@ -196,7 +196,8 @@ struct BenchOptions: Sendable {
       }
     return [
       .init(name: "topic", value: JSON(topic)), .init(name: "partitions", value: JSON(partitions)),
-      .init(name: "replication_factor", value: JSON(replicationFactor)), .init(name: "records", value: JSON(records)),
+      .init(name: "replication_factor", value: JSON(replicationFactor)),
+      .init(name: "records", value: JSON(records == Self.recordsMax ? nil : records)),
       .init(name: "record_bytes", value: JSON(recordBytes)), .init(name: "rate", value: JSON(rate)),
       .init(name: "keyed", value: .bool(isKeyed)), .init(name: "one_at_a_time", value: .bool(load == .oneAtATime)),
       .init(name: "callers_elsewhere", value: .bool(callersAreElsewhere)),

@@ -21,7 +21,8 @@ enum Advice {
       return "See 'newswire topics list', or create the topic: newswire topics create NAME."
     case .topicAlreadyExists: return "Use --if-not-exists to accept an existing topic."
     case .unknownGroup: return "See 'newswire groups list'."
-    case .groupNotEmpty: return "Stop the group's members first; 'newswire groups describe GROUP' lists them."
+    case .groupNotEmpty:
+      return "Stop the group's members first; 'newswire groups describe GROUP' lists them. Killed ones count for 45 s."
     case .offsetOutOfRange:
       return "Use --from beginning or --from end, or choose partitions with --partition N."
     case .partitionOutOfRange: return "See 'newswire topics describe TOPIC'."

@@ -12,10 +12,10 @@ enum ConnectionOptions {
     "cert", .path.named("FILE"), environment: "NEWSWIRE_CERT", help: "your certificate, PEM")
   private static let key = CommandOption(
     "key", .path.named("FILE"), environment: "NEWSWIRE_KEY", help: "private key of your certificate, PEM")
-  private static let timeout = CommandOption(
+  static let timeout = CommandOption(
     "timeout", .duration(.milliseconds(1) ... .seconds(86_400)), default: "30s", environment: "NEWSWIRE_TIMEOUT",
     help:
-      "time limit for one request, retries included; not for writing and reading records, or for first reaching the cluster (6s)"
+      "time limit for one request, retries included; not for reading records or first reaching the cluster (6s)"
   )
 
   static let all: [any CommandLineOption] = [bootstrap, authority, certificate, key, timeout]

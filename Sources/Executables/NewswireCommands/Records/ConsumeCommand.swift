@@ -28,9 +28,9 @@ enum ConsumeCommand {
 
       With --group, the members of the group share the partitions. Every few seconds and at the end, the offsets of the
       records that have been written to standard output are committed; if a member is killed, another one repeats those
-      since its last commit. --from is then `beginning` or `end` and applies only to partitions without a committed
-      offset. With --until-end, a member also prints and commits newer records that arrive before the group has reached
-      the end in all partitions.
+      since its last commit, after 45 s (the group coordinator's groups.session-timeout). --from is then `beginning` or
+      `end` and applies only to partitions without a committed offset. With --until-end, a member also prints and commits
+      newer records that arrive before the group has reached the end in all partitions.
 
       Values are written unchanged, whatever their bytes. With --format json, keys and values that are not UTF-8 appear
       as key_base64 and value_base64; `newswire produce --format json` can read this output.

@@ -21,9 +21,9 @@ enum ProduceCommand {
     details: """
       Keys are mapped to partitions as in Kafka's Java client (murmur2); records of a partition keep their order. Memory
       is bounded: input is read only as fast as the cluster accepts it. At the end, the number of records written is
-      reported. If a record is refused or cannot be written within two minutes, the command stops with status 1 and
-      reports up to which line all were written. Ctrl-C sends what has been read and ends with status 130; so
-      does SIGTERM, for at most 5 s.
+      reported. If a record is refused or cannot be written within two minutes (or --timeout, if given), the command
+      stops with status 1 and reports up to which line all were written. Ctrl-C sends what has been read and ends with
+      status 130; so does SIGTERM, for at most 5 s.
 
       With --format json, lines have the format of `newswire consume --format json`: key and value, or key_base64 and
       value_base64 for bytes that are not UTF-8, headers and timestamp_ms. All are optional; a record without a value
@@ -57,6 +57,9 @@ enum ProduceCommand {
   private static func run(_ client: NewswireClient, _ arguments: Arguments, _ interruption: Interruption) async throws {
     var options = ProducerChoices.options(arguments)
     options.recordBytesMax = recordBytesMax
+    if arguments.contains(ConnectionOptions.timeout) {
+      options.deliveryTimeout = arguments.value(ConnectionOptions.timeout)
+    }
     let acknowledgements = Acknowledgements()
     options.afterFailure = .stop
     options.onLoss = { _ in acknowledgements.noteLoss() }

@@ -15,7 +15,7 @@ extension NewswireV1 {
     public static let unspecified = Self(rawValue: 0)
     /// Immediately, before anything is written. The response does not contain offsets, and the records can be lost.
     public static let none = Self(rawValue: 1)
-    /// When the leader has written the records. They are lost if the leader fails before another replica has them.
+    /// When the leader has written the records. Readers get them once `min.insync.replicas` have; a failover may lose them.
     public static let leader = Self(rawValue: 2)
     /// When every in-sync replica has the records, synced to disk unless the topic has `flush=os`.
     public static let all = Self(rawValue: 3)

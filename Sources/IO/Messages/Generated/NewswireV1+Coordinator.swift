@@ -777,6 +777,7 @@ extension NewswireV1 {
     /// Errors: UNKNOWN_TOPIC, PARTITION_OUT_OF_RANGE, INVALID_REPLICATION_FACTOR, UNKNOWN_BROKER, BROKER_NOT_AVAILABLE (a
     /// broker to be added is not active, or is being drained), NOT_ENOUGH_REPLICAS (a replica to be removed has records
     /// that no other replica has).
+    /// With `balance.enabled` (the default), the coordinator moves replicas again that are spread very unevenly.
     public static let reassignPartitions = Method<NewswireV1.ReassignPartitionsRequest, NewswireV1.ReassignPartitionsResponse>(
       path: "/newswire.v1.Coordinator/ReassignPartitions", kind: .unary)
     /// Moves everything off a broker: first its leaderships, then its replicas. The broker continues to serve meanwhile.

@@ -253,7 +253,7 @@ final class PartitionReader {
   }
 
   private func give(_ read: LogRead, _ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
-    guard !isReadOutdated else { return next(bytesMax: bytesMax, completion) }
+    guard !isReadOutdated, position >= partition.log.logStartOffset else { return next(bytesMax: bytesMax, completion) }
     guard wishes.isStructured else {
       position = read.nextOffset
       var answer = news()

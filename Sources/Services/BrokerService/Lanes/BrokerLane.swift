@@ -51,7 +51,7 @@ final class BrokerLane {
   private var resized: Set<TopicPartition> = []
   /// Replicas of compacted topics.
   private(set) var compacted: Set<TopicPartition> = []
-  /// Replicas of topics that limit their size, or keep records for less than an hour.
+  /// Replicas of uncompacted topics that limit their size, or keep records for less than an hour.
   private(set) var shortLived: Set<TopicPartition> = []
   /// Replicas whose logs could not be opened, with the reason.
   private var failures: [TopicPartition: Refusal] = [:]
@@ -296,7 +296,8 @@ final class BrokerLane {
     let rules = partitions[place]?.log.configuration
     let isShortLived = rules?.retentionBytes != nil || rules?.retentionAge.map { $0 < .seconds(3600) } == true
     if rules?.compaction != nil { compacted.insert(place) } else { compacted.remove(place) }
-    if isShortLived { shortLived.insert(place) } else { shortLived.remove(place) }
+    // A follower's compaction begins again whenever a segment is deleted.
+    if isShortLived, rules?.compaction == nil { shortLived.insert(place) } else { shortLived.remove(place) }
   }
 
   func add(_ failure: Refusal, for place: TopicPartition) { failures[place] = failure }

@@ -127,7 +127,10 @@ final class ProduceOperation {
     do throws(Refusal) {
       let topic = try check(request)
       self.topic = topic
-      patience = try timeout(request)
+      guard let wanted = request.patience else {
+        throw Refusal(.invalidRequest, "timeout is negative", field: "timeout")
+      }
+      patience = wanted
       deadline = arrived + patience
       waitingNumber = lane.await(self)
       try plan(request, topic)
@@ -257,12 +260,6 @@ final class ProduceOperation {
         .invalidRequest, "a write to \"\(topic.name)\" must set partition and writer_epoch, and wait for all replicas",
         field: "writer_epoch")
     }
-  }
-
-  private func timeout(_ request: NewswireV1.ProduceRequest) throws(Refusal) -> Duration {
-    guard let timeout = request.timeout?.duration, timeout != .zero else { return Self.timeoutMax }
-    guard timeout > .zero else { throw Refusal(.invalidRequest, "timeout is negative", field: "timeout") }
-    return min(timeout, Self.timeoutMax)
   }
 
   /// Checks the batches' producer ids. Some are reserved for the cluster, and a shard owner's batches must carry its

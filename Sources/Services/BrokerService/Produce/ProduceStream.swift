@@ -128,18 +128,18 @@ final class ProduceStream: StreamHandler, DeferredWork {
     if arrival == nil { lane.loop.finishLater(self) }
     arrival = now
     small.takeTurn(on: lane)
-    let batch = batch(for: small, timeout: request.timeout)
+    let batch = batch(for: small)
     batch.add(request, bytesMax: small.bytes, at: now)
     bytesUnderWay += small.bytes
     slots.append(.sharing(batch))
     return true
   }
 
-  private func batch(for request: SmallRequest, timeout: GoogleProtobuf.Duration?) -> StreamBatch {
-    if let batch = open[request.place], batch.admits(request, timeout: timeout) { return batch }
+  private func batch(for request: SmallRequest) -> StreamBatch {
+    if let batch = open[request.place], batch.admits(request) { return batch }
     let spares = lane.produceSpares
     let batch = spares.streamBatches.take(or: StreamBatch(request))
-    batch.begin(with: request, timeout: timeout, at: lane.loop.now)
+    batch.begin(with: request, at: lane.loop.now)
     open[request.place] = batch
     waiting.append((.batch(batch), nextNumber))
     return batch

@@ -46,7 +46,7 @@ final class SharedBatch {
 
   /// Returns true if a request for the same partition is to be added next.
   func admit(_ request: SmallRequest, from other: SharedOrigin?, _ calls: BrokerCalls) -> Bool {
-    guard request.acks == first.acks, calls === self.calls, records.hasRoom(for: request) else { return false }
+    guard request.goes(with: first), calls === self.calls, records.hasRoom(for: request) else { return false }
     guard let other else { return origin == nil }
     return origin?.add(other, at: lane.loop.now) == true
   }
@@ -117,9 +117,10 @@ final class SharedBatch {
   /// forwarded to a new leader, or fit under a limit that has just been lowered.
   private func separate(after refusal: Refusal) {
     guard let records = records.all() else { return refuse(refusal) }
+    let left = GoogleProtobuf.Duration(max(deadline - lane.loop.now, .milliseconds(1)))
     for (call, share) in shares {
       let request = NewswireV1.ProduceRequest(
-        topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire,
+        topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire, timeout: left,
         correlationID: share.correlationID, records: Array(records[share.records]))
       ProduceOperation.begin(request, for: .call(call), calls, on: lane)
     }
@@ -132,10 +133,10 @@ final class SharedBatch {
 }
 
 extension SharedBatch: AppendCaller, AwaitedProduce {
-  var deadline: Instant { arrived + ProduceOperation.timeoutMax }
+  var deadline: Instant { arrived + first.patience }
 
   func expire() {
-    refuse(.unacknowledged(within: ProduceOperation.timeoutMax))
+    refuse(.unacknowledged(within: first.patience))
     finish()
   }
 

@@ -21,10 +21,10 @@ final class SharedBatches: DeferredWork {
     _ request: NewswireV1.ProduceRequest, _ call: SharedBatch.Call, _ calls: BrokerCalls, on lane: BrokerLane
   ) -> Bool {
     if gathered.isEmpty { now = wallClock() }
-    guard request.timeout == nil, let small = SmallRequest(request, on: lane, at: now) else { return false }
+    guard let small = SmallRequest(request, on: lane, at: now) else { return false }
     var origin: SharedOrigin?
     if small.leader != calls.id {
-      origin = SharedOrigin(call.context, at: lane.loop.now)
+      origin = SharedOrigin(call.context, until: lane.loop.now + small.patience)
       if origin == nil { return false }
     }
     small.takeTurn(on: lane)

@@ -11,11 +11,11 @@ struct SharedOrigin {
   private var deadlines: ClosedRange<Instant>
 
   /// Nil if the call may not be forwarded.
-  init?(_ context: CallContext, at now: Instant) {
+  init?(_ context: CallContext, until end: Instant) {
     metadata = context.metadata
     guard CallRouting.mayForward(metadata) else { return nil }
     self.context = context
-    let deadline = min(context.deadline ?? Instant(.max), now + ProduceOperation.timeoutMax)
+    let deadline = min(context.deadline ?? end, end)
     deadlines = deadline...deadline
   }
 

@@ -21,13 +21,15 @@ struct SmallRequest {
   let place: TopicPartition
   let leader: BrokerID
   let acks: Acks
+  /// How long the caller wants to wait for the replicas.
+  let patience: Duration
   /// An upper bound for the size of the records.
   let bytes: Int
   private let turn: KeylessTurns.Turn?
 
   /// Nil if the request is not fit to share a batch.
   init?(_ request: NewswireV1.ProduceRequest, on lane: BrokerLane, at now: Timestamp) {
-    guard request.isPlain, !lane.isStopping, let acks = Acks(request.acks),
+    guard request.isPlain, !lane.isStopping, let acks = Acks(request.acks), let patience = request.patience,
       let topic = try? lane.topic(called: request.topic, id: request.topicID), !topic.isInternal,
       let bytes = Self.size(of: request.records, in: topic, at: now)
     else { return nil }
@@ -35,9 +37,12 @@ struct SmallRequest {
     guard let partition = Self.partition(of: request, topic, keyless: turn?.partition),
       let leader = topic.leader(of: partition)
     else { return nil }
-    (self.topic, self.leader, self.acks, self.bytes) = (topic, leader, acks, bytes)
+    (self.topic, self.leader, self.acks, self.patience, self.bytes) = (topic, leader, acks, patience, bytes)
     place = topic.place(partition)
   }
+
+  /// True if both want the same of the append.
+  func goes(with other: SmallRequest) -> Bool { acks == other.acks && patience == other.patience }
 
   /// Call it once the records have joined a batch. If some have no key, they count towards their partition's turn.
   func takeTurn(on lane: BrokerLane) { if let turn { lane.keylessTurns.take(turn, in: topic) } }
@@ -67,6 +72,12 @@ struct SmallRequest {
 }
 
 extension NewswireV1.ProduceRequest {
+  /// How long to wait for the replicas; nil if `timeout` is negative.
+  var patience: Duration? {
+    guard let timeout = timeout?.duration, timeout != .zero else { return ProduceOperation.timeoutMax }
+    return timeout > .zero ? min(timeout, ProduceOperation.timeoutMax) : nil
+  }
+
   /// True if it has plain records, and sets nothing that a batch or its append would have to carry.
   fileprivate var isPlain: Bool {
     !records.isEmpty && batches.count == 0 && producer == nil && leaderEpoch == nil && writerEpoch == nil

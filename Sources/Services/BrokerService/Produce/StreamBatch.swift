@@ -13,7 +13,6 @@ internal import Runtime
 final class StreamBatch {
   /// The request with which the others must agree.
   private var first: SmallRequest
-  private var timeout: GoogleProtobuf.Duration?
   private var records = SharedRecords()
   private var shares: [SharedRecords.Share] = []
   /// The approximate size of the requests' records.
@@ -29,17 +28,15 @@ final class StreamBatch {
 
   var place: TopicPartition { first.place }
 
-  func begin(with first: SmallRequest, timeout: GoogleProtobuf.Duration?, at now: Instant) {
-    (self.first, self.timeout, arrived) = (first, timeout, now)
+  func begin(with first: SmallRequest, at now: Instant) {
+    (self.first, arrived) = (first, now)
     (bytes, isAnswered, sentCount) = (0, false, 0)
     records.begin()
     shares.removeAll(keepingCapacity: true)
   }
 
   /// True if a request for the same partition can be added.
-  func admits(_ request: SmallRequest, timeout: GoogleProtobuf.Duration?) -> Bool {
-    request.acks == first.acks && timeout == self.timeout && records.hasRoom(for: request)
-  }
+  func admits(_ request: SmallRequest) -> Bool { request.goes(with: first) && records.hasRoom(for: request) }
 
   func add(_ request: NewswireV1.ProduceRequest, bytesMax: Int, at now: Timestamp) {
     shares.append(records.add(request, bytesMax: bytesMax, at: now))
@@ -49,7 +46,8 @@ final class StreamBatch {
   /// Closes the batch, and returns the request that writes it.
   func request(in memory: ByteCutter) -> NewswireV1.ProduceRequest {
     NewswireV1.ProduceRequest(
-      topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire, timeout: timeout,
+      topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire,
+      timeout: .init(first.patience),
       batches: .bytes(records.finish(in: memory).bytes))
   }
 
