@@ -37,10 +37,10 @@ final class MetadataWatch {
   /// How long to collect further topics before opening a stream for them. That describes all of them again.
   private var gathering: Duration { .milliseconds(20 + min(topics.count, Self.topicsMax)) }
 
-  /// Adds a topic to the watch.
+  /// Adds a topic to the watch, unless that already covers all topics.
   func include(_ topic: String) {
     // One malformed name would have the whole request refused.
-    guard (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
+    guard topics.count <= Self.topicsMax, (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
     if timer == nil { open(after: gathering) }
   }
 

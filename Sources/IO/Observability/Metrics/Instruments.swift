@@ -34,7 +34,8 @@ public final class Histogram: @unchecked Sendable {
   let bounds: [Int64]
   /// The non-cumulative count for each bucket, including one above the last bound.
   private let counts: UnsafeMutablePointer<Atomic<Int>>
-  private let total = Atomic<Int>(0)
+  /// Unsigned, so that it begins again at zero, which collectors take for a reset.
+  private let total = Atomic<UInt>(0)
 
   init(bounds: [Int64]) {
     self.bounds = bounds
@@ -57,11 +58,11 @@ public final class Histogram: @unchecked Sendable {
       if value <= bounds[middle] { high = middle } else { low = middle + 1 }
     }
     counts[low].wrappingAdd(1, ordering: .relaxed)
-    total.wrappingAdd(Int(value), ordering: .relaxed)
+    total.wrappingAdd(UInt(clamping: value), ordering: .relaxed)
   }
 
   /// The cumulative count for each bucket, and the sum of all durations in nanoseconds.
-  var snapshot: (cumulative: [Int], sum: Int) {
+  var snapshot: (cumulative: [Int], sum: UInt) {
     var running = 0
     let cumulative = (0...bounds.count).map { index in
       running += counts[index].load(ordering: .relaxed)
