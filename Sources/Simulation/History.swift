@@ -19,7 +19,7 @@ public final class History {
   private let topic = TopicID(high: 7, low: 7)
 
   /// How long faults are injected.
-  private static let faultsLast = Duration.seconds(40)
+  private static let faultsDuration = Duration.seconds(40)
   /// How long clients may take to finish after all faults are healed.
   private static let progressTime = Duration.seconds(60)
   /// How long clients may take to finish after one broker is lost.
@@ -51,13 +51,13 @@ public final class History {
     world.run(until: world.now + .seconds(1))
     startClients()
     let injector = FaultInjector(cluster, members: members)
-    let planned = PlannedFault.plan(plan, seed: seed, during: Self.faultsLast)
+    let planned = PlannedFault.plan(plan, seed: seed, during: Self.faultsDuration)
     injector.schedule(planned.filter { plan.faultNumbers?.contains($0.number) ?? true })
     if plan.faults.contains(.loss) { world.network.loss = 0.002 }
     if plan.faults.contains(.duplicate) { world.network.duplication = 0.002 }
     if plan.faults.contains(.delay) { world.network.lateness = plan.lateness }
     world.network.reorders = plan.faults.contains(.reorder)
-    world.run(until: world.now + Self.faultsLast)
+    world.run(until: world.now + Self.faultsDuration)
     injector.end()
     cluster.heal()
     endDrains()

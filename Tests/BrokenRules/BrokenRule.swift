@@ -77,7 +77,7 @@ private final class AcknowledgesBeforeSync: Wiring {
     return [.logAdvanced(ends)]
   }
 
-  override func events(behind effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] {
+  override func events(after effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] {
     // Counts a batch as synced as soon as it has been passed to the log.
     guard case .append = effect else { return [] }
     return [.logAdvanced(partition.log)]
@@ -85,7 +85,7 @@ private final class AcknowledgesBeforeSync: Wiring {
 }
 
 private final class WatermarkOverMinimalSet: Wiring {
-  override func events(behind effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] {
+  override func events(after effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] {
     guard case .proposeInSyncSet(let proposal) = effect, case .leader(let leadership) = partition.role,
       proposal.members.count < leadership.inSync.committed.count
     else { return [] }
@@ -149,7 +149,7 @@ private final class ForgetsSequences: Wiring {
       guard let id = batches[index].producer?.id, known.producers.insert(id).inserted else { continue }
       batches[index].producer = nil
     }
-    request.batches = Handful(batches)
+    request.batches = SmallArray(batches)
     self.known[partition.id] = known
     return [.produceReceived(request)]
   }
@@ -164,7 +164,7 @@ private final class FollowsOldLeaders: Wiring {
     // It is too rare that they begin exactly where the log ends, so they are moved there.
     let shift = partition.log.logEndOffset - delivery.baseOffset
     delivery.baseOffset = partition.log.logEndOffset
-    delivery.batches = Handful(
+    delivery.batches = SmallArray(
       delivery.batches.map { batch in
         var moved = batch
         moved.baseOffset = batch.baseOffset + shift

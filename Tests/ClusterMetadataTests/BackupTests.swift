@@ -16,7 +16,7 @@ struct BackupTests {
   /// The leader after the logs of these brokers have been compared, whose lengths are their numbers.
   private func leader(_ cluster: inout Cluster, comparing brokers: Int32...) throws -> BrokerID? {
     let place = try cluster.place("orders", 0)
-    let ends = brokers.map { (BrokerID($0), LogReach(lastEpoch: .zero, endOffset: Offset(Int64($0)))) }
+    let ends = brokers.map { (BrokerID($0), OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(Int64($0)))) }
     let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
     let kind = ElectLeaders.Kind.comparing([place: Dictionary(uniqueKeysWithValues: ends).mapValues { .init(end: $0) }])
     try cluster.ask(.electLeaders(ElectLeaders(partitions: [target], kind: kind)))

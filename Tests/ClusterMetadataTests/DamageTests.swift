@@ -17,7 +17,7 @@ struct DamageTests {
   private func ids(_ numbers: Int32...) -> [BrokerID] { numbers.map { BrokerID($0) } }
 
   private func restart(
-    _ cluster: inout Cluster, _ id: Int32, left: LogReach? = nil, folders: [UUID128]? = nil
+    _ cluster: inout Cluster, _ id: Int32, left: OffsetAndEpoch? = nil, folders: [UUID128]? = nil
   ) throws {
     let registration = Cluster.registration(broker: id, incarnation: 2, folders: folders)
     let damaged = try left.map { [try cluster.place("orders", 0): $0] } ?? [:]
@@ -26,8 +26,8 @@ struct DamageTests {
     try cluster.heartbeat(id)
   }
 
-  private func position(_ epoch: Int32, _ offset: Int64) -> LogReach {
-    LogReach(lastEpoch: LeaderEpoch(epoch), endOffset: Offset(offset))
+  private func position(_ epoch: Int32, _ offset: Int64) -> OffsetAndEpoch {
+    OffsetAndEpoch(lastEpoch: LeaderEpoch(epoch), endOffset: Offset(offset))
   }
 
   @Test("who lost something leaves the in-sync and eligible replicas while another can lead")
@@ -64,7 +64,7 @@ struct DamageTests {
     var cluster = try threeReplicas()
     let folder = UUID128(high: 0xf0, low: 1)
     func restart(_ incarnation: UInt64, epoch: BrokerEpoch, _ processes: [UInt64]) throws {
-      let memory = FolderMemory(epoch: epoch, processes: processes.map { UUID128(high: 1, low: $0) })
+      let memory = FolderHistory(epoch: epoch, processes: processes.map { UUID128(high: 1, low: $0) })
       let registration = Cluster.registration(broker: 1, incarnation: incarnation)
       try cluster.ask(
         .registerBroker(RegisterBroker(registration: registration, clusterID: nil, folderUses: [folder: memory])))
@@ -126,7 +126,7 @@ struct DamageTests {
     try cluster.pass(.seconds(5), alive: [1])
     try cluster.pass(.seconds(5))
     let others = (0..<RegisterBroker.logsMax - missing).map {
-      (TopicPartition(topic: TopicID(high: 7, low: 7), partition: PartitionIndex(Int32($0))), LogReach.nothing)
+      (TopicPartition(topic: TopicID(high: 7, low: 7), partition: PartitionIndex(Int32($0))), OffsetAndEpoch.nothing)
     }
     let registration = Cluster.registration(broker: 1, incarnation: 2)
     try cluster.ask(
@@ -141,7 +141,7 @@ struct DamageTests {
     var cluster = try Cluster(brokers: 2)
     try cluster.create("orders", assignments: [[1, 2]], overrides: ["flush": "os"])
     try cluster.create("synced", assignments: [[1, 2]])
-    func restart(_ id: Int32, _ left: LogReach) throws {
+    func restart(_ id: Int32, _ left: OffsetAndEpoch) throws {
       let registration = Cluster.registration(broker: id, incarnation: 2)
       let unsynced = [try cluster.place("orders", 0): left, try cluster.place("synced", 0): left]
       try cluster.ask(
@@ -209,7 +209,7 @@ struct DamageTests {
   ) throws -> RegisterBroker.Reply {
     try cluster.pass(.seconds(5))
     let uses = folders.mapValues {
-      FolderMemory(
+      FolderHistory(
         epoch: $0.epoch, processes: [UUID128(high: 1, low: $0.process), UUID128(high: 1, low: incarnation)])
     }
     let registration = Cluster.registration(broker: 1, incarnation: incarnation, folders: folders.keys.sorted())

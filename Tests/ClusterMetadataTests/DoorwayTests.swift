@@ -104,7 +104,7 @@ struct DoorwayTests {
     let later = cluster.send(wish("lost"))
     let full = Refusal(.diskFull, "no room")
     let end = MetadataOffset(Int64(cluster.log.count + recordsWritten.count))
-    cluster.handle(.recordsGivenUp(full, from: end))
+    cluster.handle(.recordsDiscarded(full, from: end))
     cluster.uncommitted = recordsWritten
     #expect(cluster.answer(to: written) == nil)
     #expect(cluster.answer(to: lost)?.refusal == full)
@@ -123,7 +123,7 @@ struct DoorwayTests {
     try cluster.pass(.seconds(5))
     #expect(!cluster.uncommitted.isEmpty)
     cluster.uncommitted = []
-    cluster.handle(.recordsGivenUp(Refusal(.diskFull, "no room"), from: cluster.image.endOffset))
+    cluster.handle(.recordsDiscarded(Refusal(.diskFull, "no room"), from: cluster.image.endOffset))
     #expect(cluster.image.broker(BrokerID(1))?.availability == .active)
     cluster.commitsAtOnce = true
     try cluster.pass(.seconds(5))

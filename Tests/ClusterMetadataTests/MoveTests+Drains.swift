@@ -101,7 +101,7 @@ extension MoveTests {
   @Test("a waiting move is stuck once its new place is drained too")
   func drainOfTheNewPlace() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 1
+    policy.concurrentMovesMax = 1
     var cluster = try Cluster(brokers: 4, policy: policy)
     try cluster.create("orders", assignments: [[1, 2, 3], [1, 2, 3]])
     #expect(try drain(&cluster, 1).stuckCount == 0)
@@ -158,7 +158,7 @@ extension MoveTests {
     #expect(try state(cluster).leader == nil)
     #expect(try drain(&cluster, 3).stuckCount == 1)
     #expect(try state(cluster).target == ids(4, 2, 1))
-    let ends = [BrokerID(2): LogReach(lastEpoch: .zero, endOffset: Offset(7))]
+    let ends = [BrokerID(2): OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(7))]
     let place = try cluster.place("orders", 0)
     try cluster.ask(
       .electLeaders(ElectLeaders(partitions: [target()], kind: .unclean([place: ends.mapValues { .init(end: $0) }]))))

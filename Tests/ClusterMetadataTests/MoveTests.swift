@@ -80,7 +80,7 @@ struct MoveTests {
   @Test("moves without a leader to copy from hold up no others")
   func leaderless() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 1
+    policy.concurrentMovesMax = 1
     var cluster = try Cluster(brokers: 3, policy: policy)
     try cluster.create("orders", assignments: [[1], [2]])
     try cluster.pass(.seconds(11), alive: [2, 3])
@@ -195,7 +195,7 @@ struct MoveTests {
   @Test("only so many partitions move at a time; the next begins when one is done")
   func throttled() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 2
+    policy.concurrentMovesMax = 2
     var cluster = try Cluster(brokers: 2, policy: policy)
     try cluster.create("orders", assignments: [[1], [1], [1], [1]])
     for index in Int32(0)..<4 { _ = try move(&cluster, index, to: ids(2)).get() }
@@ -210,7 +210,7 @@ struct MoveTests {
   @Test("a move to a broker that is away holds up no other one, and goes on when that is back")
   func targetAway() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 1
+    policy.concurrentMovesMax = 1
     var cluster = try Cluster(brokers: 3, policy: policy)
     try cluster.create("orders", assignments: [[1], [1]])
     _ = try move(&cluster, 0, to: ids(3)).get()
@@ -227,7 +227,7 @@ struct MoveTests {
   @Test("a move that has copied everything, and waits for a replica that stays, holds up no other one")
   func stayingAway() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 1
+    policy.concurrentMovesMax = 1
     var cluster = try Cluster(brokers: 3, policy: policy)
     try cluster.create("orders", assignments: [[1, 2], [1, 2]])
     for index in Int32(0)..<2 { _ = try move(&cluster, index, to: ids(3, 2)).get() }
@@ -240,7 +240,7 @@ struct MoveTests {
   @Test("a move to a failed folder holds up no other one, and a drain chooses another broker")
   func failedFolder() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 1
+    policy.concurrentMovesMax = 1
     var cluster = try Cluster(brokers: 2, policy: policy)
     try cluster.create("orders", assignments: [[1], [1]])
     let folders = [UUID128(high: 0xf0, low: 31), UUID128(high: 0xf0, low: 32)]
@@ -263,7 +263,7 @@ struct MoveTests {
   @Test("moves that get another target while all places are taken go on")
   func redirectedWhenFull() throws {
     var policy = quiet()
-    policy.movesAtOnceMax = 2
+    policy.concurrentMovesMax = 2
     var cluster = try Cluster(brokers: 3, policy: policy)
     try cluster.create("orders", assignments: [[1], [1], [1]])
     for index in Int32(0)..<3 { _ = try move(&cluster, index, to: ids(1, 2)).get() }
@@ -340,7 +340,7 @@ struct MoveTests {
     var cluster = try Cluster(brokers: 3, policy: quiet())
     try cluster.create("orders", assignments: [[1, 2, 3]])
     let place = try cluster.place("orders", 0)
-    func elect(_ ends: [BrokerID: LogReach], validateOnly: Bool = false) throws -> ElectLeaders.Outcome {
+    func elect(_ ends: [BrokerID: OffsetAndEpoch], validateOnly: Bool = false) throws -> ElectLeaders.Outcome {
       let request = ElectLeaders(
         partitions: [target()], kind: .unclean([place: ends.mapValues { .init(end: $0) }]), validateOnly: validateOnly)
       guard case .leadersElected(let outcomes) = try cluster.ask(.electLeaders(request)) else {
@@ -356,7 +356,7 @@ struct MoveTests {
     #expect(try state(cluster).leader == nil)
     #expect(try elect([:]).leader.refusal?.reason == .leaderNotAvailable)
     let (short, long) = (
-      LogReach(lastEpoch: .zero, endOffset: Offset(7)), LogReach(lastEpoch: .zero, endOffset: Offset(9))
+      OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(7)), OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(9))
     )
     let before = cluster.log.count
     #expect(try elect([BrokerID(3): short, BrokerID(1): long], validateOnly: true).leader.get() == BrokerID(3))
@@ -480,7 +480,7 @@ struct MoveTests {
     try join(&cluster, isr: ids(1))
     try cluster.pass(.seconds(5), alive: [2, 3])
     try cluster.heartbeat(2, isFull: true)
-    let log = ElectLeaders.Candidate(end: LogReach(lastEpoch: .zero, endOffset: Offset(7)))
+    let log = ElectLeaders.Candidate(end: OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(7)))
     let logs = [try cluster.place("orders", 0): [BrokerID(2): log, BrokerID(3): log]]
     try cluster.ask(.electLeaders(ElectLeaders(partitions: [target()], kind: .unclean(logs))))
     #expect(try state(cluster).isr == ids(3))

@@ -52,10 +52,10 @@ struct RandomisedTests {
       let id = anyBroker()
       incarnations[id, default: 1] += 1
       let registration = Cluster.registration(broker: id, incarnation: incarnations[id] ?? 1)
-      var damaged: [TopicPartition: LogReach] = [:]
+      var damaged: [TopicPartition: OffsetAndEpoch] = [:]
       for (place, _) in cluster.image.partitions(on: BrokerID(id)) where Int.random(in: 0..<4, using: &random) == 0 {
         let end = Offset(Int64.random(in: 1...100, using: &random))
-        damaged[place] = LogReach(lastEpoch: LeaderEpoch(1), endOffset: end)
+        damaged[place] = OffsetAndEpoch(lastEpoch: LeaderEpoch(1), endOffset: end)
       }
       try cluster.ask(
         .registerBroker(RegisterBroker(registration: registration, clusterID: nil, damaged: damaged)))

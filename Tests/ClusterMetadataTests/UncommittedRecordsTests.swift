@@ -24,7 +24,7 @@ final class UncommittedRecordsTests {
     return records.logProgressed(syncedEnd: MetadataOffset(syncedEnd), givenUp: givenUp).compactMap { event in
       switch event {
       case .recordsCommitted(let records, let offset): .committed(records, at: offset.rawValue)
-      case .recordsGivenUp(full, let offset): .givenUp(from: offset.rawValue)
+      case .recordsDiscarded(full, let offset): .givenUp(from: offset.rawValue)
       default: nil
       }
     }

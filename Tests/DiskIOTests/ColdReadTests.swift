@@ -53,7 +53,7 @@ struct ColdReadTests {
   }
 
   @Test("the loop does not wait for the disk: what is not in memory is read beside it, and then is in memory")
-  func besideLoop() async throws {
+  func runOffLoop() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     let log = try await bench.open(bench.folder())
@@ -61,15 +61,15 @@ struct ColdReadTests {
     _ = try await log.append([content, content, content])
     let expected = (0..<3).flatMap { stamped(content, Int64($0)) }
     let path = bench.file(Self.segment)
-    @Sendable func readAll(_ log: PartitionLog) throws(LogFailure) -> LogReadAnswer {
+    @Sendable func readAll(_ log: PartitionLog) throws(LogFailure) -> LogReadResult {
       try log.read(from: .zero, bytesMax: 1 << 20, below: log.writtenEndOffset)
     }
-    func bytes(_ answer: LogReadAnswer) throws -> [UInt8]? {
+    func bytes(_ answer: LogReadResult) throws -> [UInt8]? {
       if case .read(let read) = answer { try read.batches.contents().array } else { nil }
     }
     #expect(try await bytes(log.get { log in try whileCached([path]) { try readAll(log) } }) == expected)
     if try forget(path) {
-      let (cold, warm): (LogRead?, LogReadAnswer) = try await log.answers { log, completion in
+      let (cold, warm): (LogRead?, LogReadResult) = try await log.answers { log, completion in
         guard case .lookUp(let search) = try readAll(log) else { return completion(.success((nil, .nothing))) }
         // At once, before the system can evict the pages again.
         log.look(up: search) { cold in completion(Result { () throws(LogFailure) in try (cold.get(), readAll(log)) }) }

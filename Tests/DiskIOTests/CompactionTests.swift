@@ -42,7 +42,7 @@ struct CompactionTests {
     let end = try await log.get { $0.writtenEndOffset }
     while offset < end {
       let from = offset
-      let answer: LogReadAnswer = try await log.answers { log, completion in
+      let answer: LogReadResult = try await log.answers { log, completion in
         log.read(from: from, bytesMax: 50_000, below: end, completion: completion)
       }
       guard case .read(let read) = answer else { throw Missing(what: "offset \(offset)") }

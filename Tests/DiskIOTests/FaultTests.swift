@@ -56,7 +56,7 @@ struct FaultTests {
       for failure in refused {
         // After a failed sync, the disk's content is unknown, whatever the reason.
         let reason = isSync ? ErrorReason.diskFailed : kind == .full ? .diskFull : .resourceExhausted
-        #expect(failure.reason == reason && failure.isPassing == !isSync, comment)
+        #expect(failure.reason == reason && failure.isTransient == !isSync, comment)
       }
       if !isSync { #expect(state == .closed, comment) }
     case .broken, .torn:
@@ -69,7 +69,7 @@ struct FaultTests {
         #expect(state == .closed && (isOfReads || story.closeFailure != nil), comment)
       }
       for failure in refused {
-        #expect(failure.reason == .diskFailed && !failure.isPassing, comment)
+        #expect(failure.reason == .diskFailed && !failure.isTransient, comment)
         #expect(failure.description.contains("Input/output error"), comment)
         #expect(
           failure.description.contains(isOfReads ? "segment" : file) || failure.description.contains(file), comment)
@@ -81,7 +81,7 @@ struct FaultTests {
   @Test(
     "a write past the page cache that fails is a write that fails", .timeLimit(.minutes(5)),
     arguments: [Fault.Kind.broken, .torn, .full, .short, .interrupted])
-  func pastCache(kind: Fault.Kind) async throws {
+  func directIO(kind: Fault.Kind) async throws {
     var places: Set<String> = []
     var number = 0
     while case let seen = try await live(kind, after: number, isDirect: true, places: &places), seen > number {
@@ -141,7 +141,7 @@ struct FaultTests {
     #expect(outcomes.count == 8 && failures.count == 7 && failures.allSatisfy { $0.reason == .diskFailed })
     for log in logs.dropFirst() {
       #expect(try await log.get { $0.syncedEndOffset } == Offset(0))
-      #expect(try await log.get { $0.state.isLasting } == false)
+      #expect(try await log.get { $0.state.isUsable } == false)
     }
     #expect(try await logs[0].get { $0.syncedEndOffset } == Offset(1))
   }

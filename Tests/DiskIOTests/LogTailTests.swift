@@ -17,7 +17,7 @@ struct LogTailTests {
   }
 
   private func read(_ log: TestLog, _ offset: Offset, bytesMax: Int = 1 << 20) async throws -> Found? {
-    let (answer, isAtOnce): (LogReadAnswer, Bool) = try await log.answers { log, completion in
+    let (answer, isAtOnce): (LogReadResult, Bool) = try await log.answers { log, completion in
       var isAtOnce = true
       log.read(from: offset, bytesMax: bytesMax, below: log.writtenEndOffset) { completion($0.map { ($0, isAtOnce) }) }
       isAtOnce = false

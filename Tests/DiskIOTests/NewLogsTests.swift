@@ -43,7 +43,7 @@ struct NewLogsTests {
     let (replaced, deleted) = (Workbench.partition(0), Workbench.partition(1))
     var folder = try bench.folder()
     _ = openAll(folder)
-    try folder.putAsideUnknown(replaced)
+    try folder.setAsideUnknown(replaced)
     _ = openAll(folder)
     try folder.delete(deleted)
     #expect(folder.hasUnnotedRemovals)

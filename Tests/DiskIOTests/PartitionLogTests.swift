@@ -94,14 +94,14 @@ struct PartitionLogTests {
   }
 
   @Test("what goes past the page cache is there as it was written, between what does not, and after a kill")
-  func pastCache() async throws {
+  func directIO() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
     var all: [UInt8] = []
     let sizes = [70_000, 10, 131_072, 4_096, 300_001, 2_500_000, 65_536, 17]
     let log = try await bench.open(bench.folder())
     for (round, size) in (sizes + sizes).enumerated() {
-      try await log.get { $0.passesCache = round % 4 != 3 }
+      try await log.get { $0.bypassesCache = round % 4 != 3 }
       let batches = try (1...3).map { try batch(2, bytes: size / $0) }
       let places = try await log.append(batches)
       all += zip(batches, places).flatMap { stamped($0, $1.baseOffset.rawValue) }

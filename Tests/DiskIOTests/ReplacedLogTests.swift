@@ -42,7 +42,7 @@ struct ReplacedLogTests {
     var suspect: SegmentCheck?
     let (_, new) = try await replaced(on: bench) { log in
       for _ in 0..<5 {
-        suspect = try await log.get { [place] in $0.check(behind: place, bytesMax: 500) }
+        suspect = try await log.get { [place] in $0.check(after: place, bytesMax: 500) }
         place = try await perform(try #require(suspect), of: log).reached
       }
     }
@@ -51,7 +51,7 @@ struct ReplacedLogTests {
     await #expect(throws: LogFailure.closed) { try await perform(known, of: new) }
     var starts: [LogPosition] = []
     while let check = try await new.get({ [place, suspect] log in
-      log.check(behind: place, suspect: suspect, bytesMax: 500)
+      log.check(after: place, suspect: suspect, bytesMax: 500)
     }) {
       starts.append(check.start.position)
       place = try await perform(check, of: new).reached
@@ -64,7 +64,7 @@ struct ReplacedLogTests {
   func lateReads() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
-    var searches: [BatchLookUp] = []
+    var searches: [BatchLookup] = []
     let (old, new) = try await replaced(on: bench) { log in
       for offset in stride(from: Int64(1), to: 80, by: 7) {
         let answer = try await log.get { log in
@@ -101,17 +101,17 @@ struct ReplacedLogTests {
     // The time of the last write does not matter.
     try FileManager.default.setAttributes(
       [.modificationDate: Date(timeIntervalSince1970: 0)], ofItemAtPath: "\(bench.path)/\(place)")
-    try folder.putAsideUnknown(place)
-    try folder.removeOldAside()
+    try folder.setAsideUnknown(place)
+    try folder.removeExpiredSetAside()
     #expect(try folder.partitions() == [])
     let eightDaysAgo = Date(timeIntervalSinceNow: -8 * 24 * 3600)
     try FileManager.default.setAttributes([.modificationDate: eightDaysAgo], ofItemAtPath: aside)
     folder.release()
     folder = try bench.folder()
     #expect(try folder.partitions() == [place])
-    try folder.putAsideUnknown(place)
+    try folder.setAsideUnknown(place)
     #expect(FileManager.default.fileExists(atPath: aside))
-    try folder.removeOldAside()
+    try folder.removeExpiredSetAside()
     #expect(!FileManager.default.fileExists(atPath: aside))
   }
 
@@ -126,11 +126,11 @@ struct ReplacedLogTests {
     try FileManager.default.setAttributes(
       [.modificationDate: Date(timeIntervalSince1970: 0)], ofItemAtPath: "\(bench.path)/\(place)")
     try folder.quarantine(place)
-    try folder.removeOldAside()
+    try folder.removeExpiredSetAside()
     #expect(FileManager.default.fileExists(atPath: aside))
     let eightDaysAgo = Date(timeIntervalSinceNow: -8 * 24 * 3600)
     try FileManager.default.setAttributes([.modificationDate: eightDaysAgo], ofItemAtPath: aside)
-    try folder.removeOldAside()
+    try folder.removeExpiredSetAside()
     #expect(!FileManager.default.fileExists(atPath: aside))
   }
 

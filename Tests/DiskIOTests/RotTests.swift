@@ -134,7 +134,7 @@ struct RotTests {
     var random = Seeded(1)
     let written = try await write(log, &random)
     for file in try files(bench) where file.path.hasSuffix("index") { unlink(file.path) }
-    try await log.get { $0.letGoOfFiles() }
+    try await log.get { $0.releaseFiles() }
     #expect(try await scrub(log).mended > 0)
     #expect(try await readAll(log, written) == nil)
     _ = try await log.append([batch()], epoch: 2)
@@ -218,7 +218,7 @@ struct RotTests {
   private func scrub(_ log: TestLog) async throws -> (damage: LogFailure?, mended: Int) {
     var place: SegmentCheck.CheckedPlace?
     var mended = 0
-    while let check = try await log.get({ [place] in $0.check(behind: place, bytesMax: 2000) }) {
+    while let check = try await log.get({ [place] in $0.check(after: place, bytesMax: 2000) }) {
       do {
         let outcome = try await log.answers {
           (log, completion: @escaping (Result<SegmentCheck.Outcome, LogFailure>) -> Void) in

@@ -32,7 +32,7 @@ final class Story {
 
   func run() async throws {
     for round in 0..<4 {
-      try await log.get { $0.passesCache = round % 2 == 1 }
+      try await log.get { $0.bypassesCache = round % 2 == 1 }
       await append([300, 40, 9000], inNewEpoch: round == 2)
       if round % 2 == 1 { await append([90_000]) }
       if round % 2 == 1 { await deleteRecords() }
@@ -126,7 +126,7 @@ final class Story {
   }
 
   private func readPiece(_ offset: Int64, _ end: Int64) async throws -> Int64 {
-    let answer: LogReadAnswer = try await log.answers { log, completion in
+    let answer: LogReadResult = try await log.answers { log, completion in
       log.read(from: Offset(offset), bytesMax: 40_000, below: Offset(end), completion: completion)
     }
     guard case .read(let read) = answer else {

@@ -31,7 +31,7 @@ struct SyncThreadTests {
   private func append(to logs: [TestLog]) async throws {
     try await bench.on {
       for log in logs.map(\.bound.value) {
-        log.tellsWritten = true
+        log.reportsWrites = true
         try log.append(ByteSlice(content), leaderEpoch: .zero, sync: .immediately, now: wallClock())
       }
     }
@@ -104,10 +104,10 @@ struct SyncThreadTests {
     defer { bench.stop() }
     let held = try await holdSync()
     try await until("the writes") { try await all(first) { $0.writtenEndOffset } == [Offset(2)] }
-    for looks in 1...3 { #expect(folder.lookForStuckWrite() == looks) }
+    for looks in 1...3 { #expect(folder.checkForStuckWrite() == looks) }
     held.end()
     try await untilNothingWaits()
-    #expect(folder.lookForStuckWrite() == 0)
+    #expect(folder.checkForStuckWrite() == 0)
   }
 
   @Test("when the sync fails, the logs fail and confirm nothing")
@@ -118,7 +118,7 @@ struct SyncThreadTests {
     try await untilNothingWaits()
     #expect(broken.changedCount == 1)
     #expect(try await all(first) { $0.syncedEndOffset } == [Offset(1)])
-    #expect(try await all(first) { $0.state.isLasting } == [false])
+    #expect(try await all(first) { $0.state.isUsable } == [false])
   }
 
   @Test("a log that finds the disk full gives up its batch, and the others are synced")

@@ -128,7 +128,7 @@ struct OffsetTests {
     var before = Client("a", instance: "one")
     try before.beat(&harness)
     #expect(try commit(&harness, before, [(0, 10)], number: 5000) == [nil])
-    try before.beat(&harness, .leaveForNow)
+    try before.beat(&harness, .leaveTemporarily)
     var after = Client("a", instance: "one")
     try after.beat(&harness)
     #expect(try commit(&harness, after, [(0, 20)], number: 1) == [nil])

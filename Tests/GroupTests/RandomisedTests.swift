@@ -74,7 +74,7 @@ struct RandomisedTests {
     private mutating func leave() throws {
       guard let index = anyAlive(), processes[index].client.hasJoined else { return }
       let forNow = processes[index].client.instance != nil && chance(50)
-      let heartbeat = try processes[index].client.heartbeat(forNow ? .leaveForNow : .leave)
+      let heartbeat = try processes[index].client.heartbeat(forNow ? .leaveTemporarily : .leave)
       processes[index].isAlive = false
       processes[index].reset()
       _ = harness.send(.heartbeat(heartbeat))

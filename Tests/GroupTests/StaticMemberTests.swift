@@ -21,7 +21,7 @@ struct StaticMemberTests {
     var (first, second) = try pair(&harness)
     let epoch = try harness.group().metadata.epoch
     let before = first.owned
-    try first.beat(&harness, .leaveForNow)
+    try first.beat(&harness, .leaveTemporarily)
     #expect(try second.beat(&harness).assignment.count == 3)
     var successor = Client("a2", instance: "one")
     #expect(Set(try successor.beat(&harness).assignment) == before)
@@ -33,7 +33,7 @@ struct StaticMemberTests {
   func stayingAway() throws {
     var harness = try Harness()
     var (first, second) = try pair(&harness)
-    try first.beat(&harness, .leaveForNow)
+    try first.beat(&harness, .leaveTemporarily)
     harness.pass(.seconds(40))
     try second.beat(&harness)
     harness.pass(.seconds(5))
@@ -61,7 +61,7 @@ struct StaticMemberTests {
     var harness = try Harness()
     var (first, _) = try pair(&harness)
     let old = first
-    try first.beat(&harness, .leaveForNow)
+    try first.beat(&harness, .leaveTemporarily)
     #expect(harness.refusal(.heartbeat(try old.heartbeat())) == .fencedMemberEpoch, "who is away must join again")
     var successor = Client("a2", instance: "one")
     try successor.beat(&harness)
@@ -83,7 +83,7 @@ struct StaticMemberTests {
     var harness = try Harness()
     var member = Client("a")
     try member.beat(&harness)
-    #expect(harness.refusal(.heartbeat(try member.heartbeat(.leaveForNow))) == .invalidRequest)
+    #expect(harness.refusal(.heartbeat(try member.heartbeat(.leaveTemporarily))) == .invalidRequest)
   }
 
   @Test("while a static member is away, what it shall no longer have goes to others")
@@ -91,7 +91,7 @@ struct StaticMemberTests {
     var harness = try Harness()
     var first = Client("a", instance: "one")
     try first.beat(&harness)
-    try first.beat(&harness, .leaveForNow)
+    try first.beat(&harness, .leaveTemporarily)
     var second = Client("b")
     #expect(try second.beat(&harness).assignment.count == 3)
     var successor = Client("a2", instance: "one")

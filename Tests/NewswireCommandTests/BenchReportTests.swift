@@ -137,7 +137,7 @@ struct BenchReportTests {
     "a picture names its axes with their units, the lines, the machine and the figures; without latencies, only throughput"
   )
   func picture() {
-    let full = BenchPicture(report([result()])).svg
+    let full = BenchChart(report([result()])).svg
     for words in [
       ">seconds<", ">latency, milliseconds<", ">throughput, MB/s<", ">p50<", ">p99.9<", ">max<",
       "Some &lt;fast&gt; CPU, 2 cores", "1 000 000 records/s, 1000.0 MB/s, client 1.00 CPU s/GB, brokers 1.00 CPU s/GB",
@@ -146,7 +146,7 @@ struct BenchReportTests {
     var timeline = Timeline(began: Instant(0))
     timeline.at(Instant(0)) { $0.bytes = 1 }
     let plain = BenchResult(name: "consume", records: 1, bytes: 1, seconds: 1, timeline: timeline)
-    let half = BenchPicture(report([plain])).svg
+    let half = BenchChart(report([plain])).svg
     #expect(!half.contains("latency") && half.contains(">throughput, MB/s<"))
   }
 
@@ -155,7 +155,7 @@ struct BenchReportTests {
     var timeline = Timeline(began: Instant(0))
     for place in [0, 1, 4, 5] { timeline.at(Instant(0) + .milliseconds(place * 50)) { $0.latency.add(1_000_000) } }
     let result = BenchResult(name: "call", records: 4, bytes: 0, seconds: 1, latencyOf: "a call", timeline: timeline)
-    let lines = BenchPicture(report([result])).svg.split(separator: "\n").filter { $0.hasPrefix("<polyline") }
+    let lines = BenchChart(report([result])).svg.split(separator: "\n").filter { $0.hasPrefix("<polyline") }
     #expect(lines.filter { $0.contains("#2b6cb0") }.count == 2)
   }
 }

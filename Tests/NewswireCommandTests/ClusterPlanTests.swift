@@ -73,7 +73,7 @@ struct ClusterPlanTests {
 
   @Test("who dies young waits ever longer, and who has proved itself starts at once")
   func restartPace() {
-    var pace = RestartPace()
+    var pace = RestartBackoff()
     let pauses = (0..<8).map { _ in pace.pause(afterLiving: .seconds(1)) }
     #expect(pauses.prefix(3) == [.milliseconds(100), .milliseconds(200), .milliseconds(400)])
     #expect(pauses.last == .seconds(5))

@@ -83,8 +83,8 @@ struct LatencyTests {
   }
 
   @Test("what is acknowledged of a partition is what was handed over for it first")
-  func underWay() {
-    var open = UnderWay()
+  func inFlight() {
+    var open = InFlightRecords()
     for number in Int64(0)..<4 { open.add(number, to: 0) }
     for number in Int64(4)..<6 { open.add(number, to: 1) }
     for number in Int64(6)..<8 { open.add(number, to: 0) }

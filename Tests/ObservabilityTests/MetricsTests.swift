@@ -94,12 +94,12 @@ private let latency = HistogramDescription(
 
   @Test("a process knows its memory, processor time and files")
   func process() {
-    #expect(ProcessFigures.residentBytes > 1 << 20)
-    #expect(ProcessFigures.processorSeconds > 0)
-    let before = ProcessFigures.openDescriptors
-    #expect(before >= 3 && before <= ProcessFigures.descriptorsMax)
+    #expect(ProcessStatistics.residentBytes > 1 << 20)
+    #expect(ProcessStatistics.processorSeconds > 0)
+    let before = ProcessStatistics.openDescriptors
+    #expect(before >= 3 && before <= ProcessStatistics.descriptorsMax)
     let metrics = Metrics()
-    metrics.addProcessFigures()
+    metrics.addProcessMetrics()
     for name in ["resident_memory_bytes", "cpu_seconds_total", "open_fds", "max_fds", "start_time_seconds"] {
       #expect(metrics.exposition().contains("\nprocess_\(name) "))
     }

@@ -26,7 +26,7 @@ struct Bench {
     let moment = Moment(timestamp: Self.now, instant: instant, history: history)
     partition.handle(event, at: moment, into: &effects)
     lastAsked = effects.asked.last ?? lastAsked
-    let batches: Handful<RecordBatchHeader> =
+    let batches: SmallArray<RecordBatchHeader> =
       switch event {
       case .produceReceived(let request): request.batches
       case .batchesReceived(let delivery): delivery.batches
@@ -89,7 +89,7 @@ struct Bench {
     handle(
       .produceReceived(
         ProduceBatches(
-          request: RequestID(id), batches: Handful(batches), acks: acks, leaderEpoch: epoch.map { LeaderEpoch($0) },
+          request: RequestID(id), batches: SmallArray(batches), acks: acks, leaderEpoch: epoch.map { LeaderEpoch($0) },
           writerEpoch: writer)))
   }
 
@@ -121,10 +121,10 @@ struct Bench {
 
   /// Truncates the log as the last of `effects` requests.
   mutating func cut(_ effects: [PartitionEffect]) -> [PartitionEffect] {
-    guard case .cutLog(let end)? = effects.last else { return [] }
+    guard case .truncateLog(let end)? = effects.last else { return [] }
     history.epochs.truncate(to: end)
     history.producers = history.producers.before(end)
-    return handle(.logCut(ends(end.rawValue, end.rawValue, end.rawValue)))
+    return handle(.logTruncated(ends(end.rawValue, end.rawValue, end.rawValue)))
   }
 
   /// Delivers batches from the leader, each given by its first offset, record count and epoch.
@@ -143,7 +143,7 @@ struct Bench {
         ReplicaBatches(
           request: RequestID(1), leaderEpoch: LeaderEpoch(epoch),
           baseOffset: base.map { Offset($0) } ?? headers.first?.baseOffset ?? partition.log.logEndOffset,
-          batches: Handful(headers), highWatermark: Offset(watermark), logStartOffset: Offset(start))))
+          batches: SmallArray(headers), highWatermark: Offset(watermark), logStartOffset: Offset(start))))
   }
 }
 

@@ -115,7 +115,7 @@ struct DeletionTests {
 
     bench = try leader()
     _ = bench.delete(7, before: 4)
-    #expect(bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), bench.partition.log)).refusals == [.diskFull])
+    #expect(bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), bench.partition.log)).refusals == [.diskFull])
 
     bench = try leader()
     _ = bench.delete(7, before: 4)
@@ -136,7 +136,7 @@ struct DeletionTests {
   func settling() throws {
     var bench = try leader()
     _ = bench.begin(at: 4, settled: 0)
-    #expect(bench.partition.watchesTime)
+    #expect(bench.partition.needsTicks)
     #expect(bench.handle(.timeElapsed).contains(.moveLogStart(to: Offset(4))))
     _ = bench.begin(at: 4, settled: 4)
     #expect(!bench.handle(.timeElapsed).contains(.moveLogStart(to: Offset(4))))
@@ -170,10 +170,10 @@ struct DeletionTests {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10, watermark: 8)
     _ = try bench.receive([], epoch: 5, watermark: 8, start: 4)
-    #expect(bench.partition.watchesTime)
+    #expect(bench.partition.needsTicks)
     #expect(bench.handle(.timeElapsed) == [.moveLogStart(to: Offset(4))])
     _ = bench.begin(at: 4, settled: 4)
-    #expect(!bench.partition.watchesTime && bench.handle(.timeElapsed) == [])
+    #expect(!bench.partition.needsTicks && bench.handle(.timeElapsed) == [])
   }
 
   @Test("a follower whose full disk has refused batches deletes them once it has them")
@@ -181,7 +181,7 @@ struct DeletionTests {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10, watermark: 10)
     _ = try bench.receive([(10, 10, 5)], epoch: 5, watermark: 20)
-    _ = bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(10, 10, 10)))
+    _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(10, 10, 10)))
     _ = bench.handle(.leaderConnected(BrokerID(2)))
     #expect(
       bench.answer(.agreed(highWatermark: Offset(20), logStartOffset: Offset(15))) == [.moveLogStart(to: Offset(10))])

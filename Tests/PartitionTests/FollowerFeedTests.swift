@@ -17,7 +17,7 @@ private struct FeedBench {
   static var small: FollowerFeed.Limits {
     var limits = FollowerFeed.Limits()
     limits.readBytesMax = 100
-    limits.underWayBytesMax = 400
+    limits.inFlightBytesMax = 400
     limits.newsPause = .milliseconds(5)
     return limits
   }
@@ -156,7 +156,7 @@ struct FollowerFeedTests {
   }
 
   @Test("has a bound on what is under way for all partitions together")
-  func underWay() {
+  func inFlight() {
     var bench = FeedBench()
     for place in [a, b] { bench.agree(place, end: 1000, credit: 10_000) }
     let firstOutcome = bench.run(ends: [a: 1000, b: 1000])
@@ -238,7 +238,7 @@ struct FollowerFeedTests {
   private func lack(after milliseconds: Int, of backlog: Int64, growing: Int64, quota: Int) -> Int64 {
     var limits = FeedBench.small
     limits.readBytesMax = 1000
-    limits.underWayBytesMax = 100_000
+    limits.inFlightBytesMax = 100_000
     var bench = FeedBench(limits, quota: quota)
     var (end, position) = (backlog, Int64(0))
     bench.agree(a, end: end, credit: 50_000, catchingUp: true)

@@ -13,7 +13,7 @@ struct GivenUpTailTests {
     _ = bench.sync()
     _ = try bench.receive([(base: 5, count: 5, epoch: 4)], epoch: 4)
     _ = bench.lead(isr: [1], replicas: 3)
-    _ = bench.handle(.appendsGivenUp(Refusal(.diskFull, "no space is left"), ends(5, 5, 5)))
+    _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "no space is left"), ends(5, 5, 5)))
     _ = bench.asks(2, end: 5, lastEpoch: 4, held: 5)
     #expect(bench.holds(2, 5).proposed.isEmpty)
     bench.instant = bench.instant + .seconds(1)

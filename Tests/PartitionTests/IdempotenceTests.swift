@@ -61,7 +61,7 @@ struct IdempotenceTests {
     var bench = try Bench()
     _ = bench.lead()
     _ = try bench.produce(1, [try batch(0), try batch(1)])
-    #expect(bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(1, 1, 1))).refusals == [.outcomeUnknown])
+    #expect(bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(1, 1, 1))).refusals == [.outcomeUnknown])
   }
 
   @Test("a new leader knows when no follower in sync can have more than it has")
@@ -133,7 +133,7 @@ struct IdempotenceTests {
     #expect(effects.appends.map(\.index) == Array(9..<16))
     #expect(effects.appends.map(\.baseOffset) == (9..<16).map { Offset($0) })
     let answers = bench.sync().answers
-    #expect(answers.map(\.baseOffset) == [nil] && answers.map(\.isRepeated) == [false])
+    #expect(answers.map(\.baseOffset) == [nil] && answers.map(\.isDuplicate) == [false])
     #expect(try bench.produce(101, [try batch(16)]).appends.count == 1)
   }
 

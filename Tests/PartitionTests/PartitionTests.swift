@@ -149,7 +149,7 @@ struct PartitionTests {
     _ = try bench.produce(1, [1])
     _ = try bench.produce(2, [1])
     _ = try bench.produce(3, [1])
-    let effects = bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(1, 1, 1)))
+    let effects = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(1, 1, 1)))
     #expect(effects.refusals == [.diskFull, .diskFull])
     #expect(effects.acknowledged == [1])
     #expect(try bench.produce(4, [1]).appends.map(\.baseOffset) == [Offset(1)])
@@ -161,7 +161,7 @@ struct PartitionTests {
     _ = bench.lead()
     _ = try bench.produce(1, [1, 1])
     _ = try bench.produce(2, [1])
-    let effects = bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(1, 1, 1)))
+    let effects = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(1, 1, 1)))
     #expect(effects.refusals == [.outcomeUnknown, .diskFull])
   }
 
@@ -182,7 +182,7 @@ struct PartitionTests {
     var bench = try Bench(["max.message.bytes": "1024"])
     _ = bench.lead()
     func refusals(_ batches: [RecordBatchHeader]) -> [ErrorReason] {
-      bench.handle(.produceReceived(ProduceBatches(request: RequestID(1), batches: Handful(batches), acks: .all)))
+      bench.handle(.produceReceived(ProduceBatches(request: RequestID(1), batches: SmallArray(batches), acks: .all)))
         .refusals
     }
     #expect(refusals([]) == [.invalidRequest])

@@ -69,7 +69,7 @@ struct LeaderTests {
   }
 
   @Test("a log with a leader epoch that nobody has led in is damaged, whatever its role would be", arguments: [1, 2])
-  func epochFromNowhere(leader: Int32) throws {
+  func futureEpochRefusal(leader: Int32) throws {
     var bench = try Bench()
     bench.history.epochs.append(LeaderEpoch(6), at: .zero)
     _ = bench.handle(.logAdvanced(ends(10, 10, 10)))
@@ -84,7 +84,7 @@ struct LeaderTests {
   }
 
   @Test("a follower that ends before the leader's log begins has to begin anew")
-  func beginAnew() throws {
+  func startOver() throws {
     var bench = try bench()
     _ = bench.handle(.logAdvanced(ends(10, 10, 10, start: 6)))
     #expect(bench.asks(2, end: 5, lastEpoch: 5).followerAnswers == [.beginAt(Offset(6))])
@@ -370,7 +370,7 @@ struct FollowerTests {
     _ = bench.assign(leader: 3, 7, isr: [1, 3])
     let answer = FollowerAnswer.diverged(epoch: LeaderEpoch(5), endOffset: Offset(6))
     let effects = bench.answer(answer)
-    #expect(effects == [.cutLog(to: Offset(6))])
+    #expect(effects == [.truncateLog(to: Offset(6))])
     #expect(try bench.receive([(10, 1, 7)], epoch: 7) == [])
     let first = try #require(bench.lastAsked)
     #expect(bench.cut(effects).asked.map(\.logEndOffset) == [Offset(6)])
@@ -393,7 +393,7 @@ struct FollowerTests {
     _ = try bench.receiveAsFollower(10)
     _ = bench.assign(leader: 3, 7, isr: [1, 3])
     #expect(bench.lastAsked?.logEndOffset == Offset(10))
-    _ = bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(8, 8, 8)))
+    _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(8, 8, 8)))
     #expect(bench.agree() == [])
     bench.instant = bench.instant + .milliseconds(501)
     #expect(bench.handle(.timeElapsed).asked.map(\.logEndOffset) == [Offset(8)])
@@ -432,13 +432,13 @@ struct FollowerTests {
   }
 
   @Test("a leader whose log begins later makes it begin anew")
-  func beginAnew() throws {
+  func startOver() throws {
     var bench = try Bench()
     _ = bench.assign(leader: 2, 5, isr: [2])
     let effects = bench.answer(.beginAt(Offset(100)))
     #expect(effects == [.emptyLog(beginAt: Offset(100))])
     #expect(
-      bench.handle(.logCut(ends(100, 100, 100, start: 100))).asked.map(\.logEndOffset) == [Offset(100)])
+      bench.handle(.logTruncated(ends(100, 100, 100, start: 100))).asked.map(\.logEndOffset) == [Offset(100)])
   }
 
   @Test("one that has begun anew tells what it holds after each agreement, as its question alone does not count")
@@ -446,7 +446,7 @@ struct FollowerTests {
     var bench = try Bench()
     _ = bench.assign(leader: 2, 5, isr: [2])
     _ = bench.answer(.beginAt(Offset(100)))
-    _ = bench.handle(.logCut(ends(100, 100, 100, start: 100)))
+    _ = bench.handle(.logTruncated(ends(100, 100, 100, start: 100)))
     #expect(
       bench.agree() == [.tellLeader(BrokerID(2), leaderEpoch: LeaderEpoch(5), held: Offset(100), logStart: Offset(100))]
     )
@@ -458,11 +458,12 @@ struct FollowerTests {
       var bench = try Bench(["flush": flush])
       _ = bench.assign(leader: 2, 5, isr: [2])
       _ = bench.answer(.beginAt(Offset(100)))
-      let asked = bench.handle(.logCut(ends(100, 0, 0, start: 100, settled: 0))).asked
+      let asked = bench.handle(.logTruncated(ends(100, 0, 0, start: 100, settled: 0))).asked
       #expect(asked.map(\.logEndOffset) == [Offset(100)] && asked.map(\.heldOffset) == [.zero])
       #expect(bench.answer(.agreed(highWatermark: Offset(100), logStartOffset: Offset(100))) == [])
       // The disk is full.
-      #expect(bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(100, 0, 0, start: 100, settled: 0))) == [])
+      #expect(
+        bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(100, 0, 0, start: 100, settled: 0))) == [])
       bench.instant = bench.instant + .milliseconds(501)
       #expect(bench.handle(.timeElapsed).asked.map(\.heldOffset) == [.zero])
       #expect(bench.answer(.agreed(highWatermark: Offset(100), logStartOffset: Offset(100))) == [])
@@ -511,22 +512,22 @@ struct FollowerTests {
   func fullDisk() throws {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10)
-    #expect(bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(8, 8, 8))).asked == [])
+    #expect(bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(8, 8, 8))).asked == [])
     bench.instant = bench.instant + .milliseconds(501)
     #expect(bench.handle(.timeElapsed).asked.map(\.logEndOffset) == [Offset(8)])
   }
 
   @Test("a cut that a full disk has put off is asked for again, and not at once")
-  func cutPutOff() throws {
+  func truncationDeferred() throws {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10)
     _ = bench.handle(.leaderConnected(BrokerID(2)))
     let diverged = FollowerAnswer.diverged(epoch: LeaderEpoch(5), endOffset: Offset(6))
-    #expect(bench.answer(diverged) == [.cutLog(to: Offset(6))])
-    #expect(bench.handle(.cutPutOff(ends(10, 10, 10))) == [])
+    #expect(bench.answer(diverged) == [.truncateLog(to: Offset(6))])
+    #expect(bench.handle(.truncationDeferred(ends(10, 10, 10))) == [])
     bench.instant = bench.instant + .milliseconds(501)
     #expect(bench.handle(.timeElapsed).asked.map(\.logEndOffset) == [Offset(10)])
-    #expect(bench.answer(diverged) == [.cutLog(to: Offset(6))])
+    #expect(bench.answer(diverged) == [.truncateLog(to: Offset(6))])
   }
 
   @Test("a log that was to begin anew, but could not, does not take its old records for acknowledged")
@@ -535,7 +536,7 @@ struct FollowerTests {
     _ = try bench.receiveAsFollower(15, watermark: 4)
     _ = bench.handle(.leaderConnected(BrokerID(2)))
     #expect(bench.answer(.beginAt(Offset(100))) == [.emptyLog(beginAt: Offset(100))])
-    _ = bench.handle(.cutPutOff(ends(15, 15, 15)))
+    _ = bench.handle(.truncationDeferred(ends(15, 15, 15)))
     _ = bench.lead(6, isr: [1], replicas: 3)
     #expect(bench.partition.highWatermark == Offset(4))
   }
@@ -558,7 +559,7 @@ struct FollowerTests {
     }
     #expect(refusal.reason == .leaderNotAvailable)
     #expect(answer(bench.asks(3, end: 6, lastEpoch: 5, held: 6, epoch: 6)) != nil)
-    _ = bench.handle(.appendsGivenUp(Refusal(.diskFull, "full"), ends(6, 6, 6)))
+    _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(6, 6, 6)))
     bench.history.epochs.truncate(to: Offset(6))
     #expect(
       answer(bench.asks(3, end: 10, lastEpoch: 5, held: 10, epoch: 6))

@@ -9,11 +9,11 @@ private let place = TopicPartition(topic: UUID128(high: 7, low: 7), partition: P
 private let rot = LogFailure.damaged(file: "manifest", position: 0, finding: "rot")
 
 private struct Log: ReplicaLog {
-  var reach = LogReach.nothing
+  var reach = OffsetAndEpoch.nothing
 }
 
 /// Broker 1 with two disk folders. It tells its effects in words, with folders by number.
-private struct Host: DiskKnowledge {
+private struct Host: DiskInventory {
   var held: Set<UUID128> = []
   var damage: ReplicaDamage?
   private var roster: ReplicaRoster<Log>
@@ -21,7 +21,7 @@ private struct Host: DiskKnowledge {
   /// Each copy reaches further than the one before.
   init(copiesIn folders: UUID128...) {
     let found = folders.enumerated().map { end, folder in
-      let log = Log(reach: LogReach(lastEpoch: .zero, endOffset: Offset(Int64(end))))
+      let log = Log(reach: OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(Int64(end))))
       return FoundReplica(place: place, folder: folder, outcome: .success(log))
     }
     roster = ReplicaRoster(broker: BrokerID(1), folders: [first, second], found: found)
@@ -70,7 +70,7 @@ private struct Host: DiskKnowledge {
     case .noteMisplaced: return "misplaced"
     case .retry: return "retry"
     case .quarantine(_, let folder): return "quarantine \(folder.low)"
-    case .putAside(_, let folder): return "put aside \(folder.low)"
+    case .setAside(_, let folder): return "put aside \(folder.low)"
     case .delete(_, let folder, _): return "delete \(folder.low)"
     case .noteDamage(_, let found): damage = damage ?? found
     case .forgetDamage: damage = nil
@@ -186,12 +186,12 @@ struct ReplicaRosterTests {
 
   @Test("a log that cannot be opened for now may have lost records like the others, and counts as empty")
   func unopened() {
-    func reaches(_ failure: LogFailure) -> [TopicPartition: LogReach] {
+    func reaches(_ failure: LogFailure) -> [TopicPartition: OffsetAndEpoch] {
       FoundReplica<Log>.reaches(among: [FoundReplica(place: place, folder: first, outcome: .failure(failure))])
     }
     #expect(
       reaches(.diskFull(operation: "truncating", file: "manifest")) == [
-        place: LogReach(lastEpoch: .zero, endOffset: .zero)
+        place: OffsetAndEpoch(lastEpoch: .zero, endOffset: .zero)
       ])
     #expect(reaches(rot).isEmpty, "that is reported as damage")
   }

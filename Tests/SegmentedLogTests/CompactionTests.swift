@@ -96,7 +96,7 @@ struct CompactionTests {
       #expect(found.start.offset <= Offset(Int64(offset)) && found.nextOffset > Offset(Int64(offset)))
     }
     #expect(records.filter { $0.key != "same" }.map(\.offset.rawValue) == stride(from: 0, to: 200, by: 10).map { $0 })
-    let lookUp = try #require(host.log.timeLookUp(records[3].timestamp, below: host.log.logEndOffset))
+    let lookUp = try #require(host.log.timeLookup(records[3].timestamp, below: host.log.logEndOffset))
     #expect(try lookUp.perform(on: host.disk, decompressor: nil)?.offset == records.first?.offset)
   }
 
@@ -115,7 +115,7 @@ struct CompactionTests {
     try host.clean()
     let first = try #require(try host.readRecords().first)
     #expect(first.offset == Offset(1) && first.timestamp == host.now)
-    let found = try host.log.timeLookUp(host.now, below: host.log.logEndOffset)?.perform(
+    let found = try host.log.timeLookup(host.now, below: host.log.logEndOffset)?.perform(
       on: host.disk, decompressor: nil)
     #expect(found?.offset == first.offset)
   }

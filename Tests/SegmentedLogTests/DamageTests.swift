@@ -173,7 +173,7 @@ struct DamageTests {
       init(_ disk: SimulatedDisk) { self.disk = disk }
       func fileNames() -> [String] { disk.fileNames() }
       func size(of file: LogFile) throws(LogFailure) -> Int? { disk.size(of: file) }
-      func readAnew(_ file: LogFile, from position: Int) {}
+      func invalidateCache(_ file: LogFile, from position: Int) {}
       func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
       {
         bytes += buffer.count
@@ -211,10 +211,10 @@ struct DamageTests {
   @Test("a cut that meets a damaged batch is refused: it could reach further back than it should")
   func damagedBeforeCut() throws {
     let (host, batches) = try killed()
-    #expect(try host.log.cutLookUp(to: Offset(16)).perform(on: host.disk).place.offset == Offset(16))
+    #expect(try host.log.truncationLookup(to: Offset(16)).perform(on: host.disk).place.offset == Offset(16))
     // The batch with offsets 4 and 5 now claims to extend to offset 4 + 257.
     host.disk.files[Self.records]!.current[2 * batches[0].count + 25] ^= 1
-    #expect(throws: LogFailure.self) { try host.log.cutLookUp(to: Offset(16)).perform(on: host.disk) }
+    #expect(throws: LogFailure.self) { try host.log.truncationLookup(to: Offset(16)).perform(on: host.disk) }
   }
 
   @Test("bytes that were durable at the checkpoint and are gone are refused")
@@ -246,7 +246,7 @@ struct DamageTests {
     let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
     for index in 0..<300 { try host.append(batch(1, bytes: 100, timestamp: Int64(index))) }
     try host.perform()
-    let point = try host.log.cutLookUp(to: Offset(290)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(290)).perform(on: host.disk)
     #expect(point.offsetIndexBytes > 0 && point.newest?.timestamp == Timestamp(289))
   }
 
@@ -260,7 +260,7 @@ struct DamageTests {
     for entry in stride(from: 0, to: host.disk.files[name]!.current.count, by: 12) {
       host.disk.files[name]!.current[entry + 1] ^= 1
     }
-    let point = try host.log.cutLookUp(to: Offset(15)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(15)).perform(on: host.disk)
     #expect(point.newest == TimestampedOffset(timestamp: Timestamp(14), offset: Offset(14)))
   }
 
@@ -276,11 +276,11 @@ struct DamageTests {
       host.disk.files[name]!.current[bit / 8] ^= 1 << (bit % 8)
       defer { host.disk.files[name]!.current[bit / 8] ^= 1 << (bit % 8) }
       for wanted: Int64 in [35, 150, 250, 350] {
-        let lookUp = host.log.timeLookUp(Timestamp(wanted), below: host.log.logEndOffset)
+        let lookUp = host.log.timeLookup(Timestamp(wanted), below: host.log.logEndOffset)
         let found = try lookUp?.perform(on: host.disk, decompressor: nil)
         #expect(found?.offset == times.firstIndex { $0 >= wanted }.map { Offset(Int64($0)) }, "bit \(bit)")
       }
-      let point = try host.log.cutLookUp(to: Offset(10)).perform(on: host.disk)
+      let point = try host.log.truncationLookup(to: Offset(10)).perform(on: host.disk)
       #expect(point.newest == TimestampedOffset(timestamp: Timestamp(300), offset: Offset(7)), "bit \(bit)")
     }
   }
@@ -342,7 +342,7 @@ struct DamageTests {
     #expect(body[36] == 9 && body.suffix(8) == [0, 0, 0, 0, 0, 0, 0, 18])
     try host.reopen()
     #expect(host.log.highWatermark == Offset(18))
-    let point = try host.log.cutLookUp(to: Offset(10)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(10)).perform(on: host.disk)
     host.ask { $0.truncate(to: point, into: &$1) }
     try host.append(batch(20), epoch: 9)
     try host.perform()
@@ -420,7 +420,7 @@ struct DamageTests {
     try expected.check(host, using: &random)
     for _ in 0..<20 {
       let wanted = Int64.random(in: 0..<60, using: &random)
-      let found = try host.log.timeLookUp(Timestamp(wanted), below: Offset(60))?.perform(
+      let found = try host.log.timeLookup(Timestamp(wanted), below: Offset(60))?.perform(
         on: host.disk, decompressor: nil)
       #expect(found == TimestampedOffset(timestamp: Timestamp(wanted), offset: Offset(wanted)))
     }

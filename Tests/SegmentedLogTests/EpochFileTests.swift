@@ -3,7 +3,7 @@ import SegmentedLog
 import Simulation
 import Testing
 
-@Suite("Leader epochs behind the checkpoint")
+@Suite("Leader epochs after the checkpoint")
 struct EpochFileTests {
   private static let records = LogFile.records(SegmentID(.zero)).name
 
@@ -25,7 +25,7 @@ struct EpochFileTests {
   }
 
   private func cut(_ host: SimulatedHost, to offset: Int64) throws {
-    let point = try host.log.cutLookUp(to: Offset(offset)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(offset)).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: point, into: &effects) }
   }
 

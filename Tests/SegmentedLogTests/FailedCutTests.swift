@@ -29,7 +29,7 @@ struct FailedCutTests {
       try host.perform()
       switch self {
       case .tail:
-        let point = try host.log.cutLookUp(to: Offset(6)).perform(on: host.disk)
+        let point = try host.log.truncationLookup(to: Offset(6)).perform(on: host.disk)
         // The batches and both indexes are synced first.
         host.disk.failingSync = 3
         host.ask { log, effects in log.truncate(to: point, into: &effects) }
@@ -67,7 +67,7 @@ struct FailedCutTests {
         case .close, .closeAndAppend:
           host.ask { log, effects in log.closeSegment(log.end.segment, now: host.now, into: &effects) }
         case .cutAndAppend:
-          let point = try host.log.cutLookUp(to: Offset(2)).perform(on: host.disk)
+          let point = try host.log.truncationLookup(to: Offset(2)).perform(on: host.disk)
           host.ask { log, effects in log.truncate(to: point, into: &effects) }
           expected.truncate(to: Offset(2))
         default: break
@@ -98,7 +98,7 @@ struct FailedCutTests {
     for _ in 0..<4 { try host.append(batch()) }
     try host.perform(7, deferSyncs: true)
     #expect(host.log.writtenEnd.offset == Offset(6) && host.log.syncedEnd.offset == Offset(2))
-    let point = try host.log.cutLookUp(to: Offset(5)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(5)).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: point, into: &effects) }
     host.disk.failingSync = 0
     try host.perform()
@@ -124,7 +124,7 @@ struct FailedCutTests {
     for _ in 0..<10 { try host.append(batch(bytes: 200)) }
     try host.perform()
     let (end, later) = (Offset(end), Timestamp(host.now.rawValue + 5000))
-    let point = try host.log.cutLookUp(to: end).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: end).perform(on: host.disk)
     host.ask { log, effects in
       log.truncate(to: point, into: &effects)
       if removal == .retention { return log.applyRetention(now: later, highWatermark: end, into: &effects) }
@@ -133,7 +133,7 @@ struct FailedCutTests {
     }
     host.disk.bytesMax = 0
     try host.perform()
-    #expect(host.log.wantsMending)
+    #expect(host.log.needsRepair)
     host.disk.bytesMax = .max
     host.ask { log, effects in log.mend(into: &effects) }
     try host.perform()
@@ -176,7 +176,7 @@ struct FailedCutTests {
         histories.giveUp(from: host.log.logEndOffset)
         guard host.log.state == .open else { continue }
         let wanted = max(0, host.log.logEndOffset.rawValue - Int64.random(in: 0...12, using: &random))
-        let point = try host.log.cutLookUp(to: Offset(wanted)).perform(on: host.disk)
+        let point = try host.log.truncationLookup(to: Offset(wanted)).perform(on: host.disk)
         host.ask { log, effects in log.truncate(to: point, into: &effects) }
         histories.cut(to: host.log.logEndOffset)
         epoch += 1

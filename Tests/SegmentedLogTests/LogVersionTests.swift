@@ -26,7 +26,7 @@ struct LogVersionTests {
 
   private func pieces(_ host: SimulatedHost, behind place: SegmentCheck.CheckedPlace? = nil) throws -> [SegmentCheck] {
     var (place, pieces) = (place, [SegmentCheck]())
-    while let check = host.log.check(behind: place, bytesMax: Self.bytesMax) {
+    while let check = host.log.check(after: place, bytesMax: Self.bytesMax) {
       pieces.append(check)
       place = try check.perform(on: host.disk).reached
     }
@@ -42,7 +42,7 @@ struct LogVersionTests {
       host.ask { log, effects in log.restart(at: .zero, now: host.now, into: &effects) }
       for index in 0..<40 { try host.append(keyed([("k\(index)", "another value")])) }
     case .cut:
-      let cut = try host.log.cutLookUp(to: Offset(20)).perform(on: host.disk)
+      let cut = try host.log.truncationLookup(to: Offset(20)).perform(on: host.disk)
       host.ask { log, effects in log.truncate(to: cut, into: &effects) }
       for index in 0..<40 { try host.append(keyed([("k\(index)", "another value")])) }
     case .deleted: host.ask { log, effects in log.deleteRecords(before: Offset(30), now: Timestamp(0), into: &effects) }
@@ -70,11 +70,11 @@ struct LogVersionTests {
     for index in try pieces(host()).indices {
       let host = try host()
       let suspect = try pieces(host)[index]
-      #expect(host.log.check(behind: nil, suspect: suspect, bytesMax: Self.bytesMax) == suspect)
+      #expect(host.log.check(after: nil, suspect: suspect, bytesMax: Self.bytesMax) == suspect)
       let after = try changed(host, change)
       let holds = after.log.stillHolds(suspect)
       #expect(!holds || change == .deleted || change == .cleaned)
-      let check = try #require(after.log.check(behind: nil, suspect: suspect, bytesMax: Self.bytesMax))
+      let check = try #require(after.log.check(after: nil, suspect: suspect, bytesMax: Self.bytesMax))
       #expect((check == suspect) == holds || check.start.position.position == 0)
       _ = try check.perform(on: after.disk)
     }

@@ -19,7 +19,7 @@ struct ProducerTests {
     return host.log.producers.verdict(on: header)
   }
 
-  @Test("they are known after a clean stop, after a crash behind the checkpoint, and from the checkpoint alone")
+  @Test("they are known after a clean stop, after a crash after the checkpoint, and from the checkpoint alone")
   func reopened() throws {
     let host = try SimulatedHost()
     for number in 0..<8 as Range<Int32> { try host.append(try batch(number * 2)) }
@@ -38,7 +38,7 @@ struct ProducerTests {
   }
 
   private func cut(_ host: SimulatedHost, to offset: Int64) throws {
-    let point = try host.log.cutLookUp(to: Offset(offset)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(offset)).perform(on: host.disk)
     host.ask { $0.truncate(to: point, into: &$1) }
     try host.perform()
   }
@@ -107,7 +107,7 @@ struct ProducerTests {
     try host.perform()
     try host.reopen()
     #expect(try isFenced(host, 8) && !isFenced(host, 9) && !isFenced(host, 10))
-    let point = try host.log.cutLookUp(to: Offset(2)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(2)).perform(on: host.disk)
     host.ask { $0.truncate(to: point, into: &$1) }
     try host.perform()
     #expect(try isFenced(host, 8) && !isFenced(host, 9))

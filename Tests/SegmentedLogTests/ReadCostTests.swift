@@ -14,7 +14,9 @@ struct ReadCostTests {
     init(_ disk: any LogStorage) { self.disk = disk }
     func fileNames() throws(LogFailure) -> [String] { try disk.fileNames() }
     func size(of file: LogFile) throws(LogFailure) -> Int? { try disk.size(of: file) }
-    func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) { try disk.readAnew(file, from: position) }
+    func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
+      try disk.invalidateCache(file, from: position)
+    }
 
     func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
       if case .records = file { readBytes += buffer.count }
@@ -28,7 +30,7 @@ struct ReadCostTests {
     for _ in 0..<8 { try host.append(batch(1, bytes: bytes), epoch: 3) }
     try host.perform()
     let disk = Counting(host.disk)
-    let check = try #require(host.log.check(behind: nil, bytesMax: .max))
+    let check = try #require(host.log.check(after: nil, bytesMax: .max))
     #expect(try check.perform(on: disk).reached.position == check.segment.end)
     #expect(disk.readBytes == check.segment.end.position)
   }
@@ -44,7 +46,7 @@ struct ReadCostTests {
     host.ask { log, _ in log.shedPositions() }
     for offset in 0..<count {
       let disk = Counting(host.disk)
-      let search = try #require(host.log.timeLookUp(Timestamp(1000 + offset), below: Offset(count)))
+      let search = try #require(host.log.timeLookup(Timestamp(1000 + offset), below: Offset(count)))
       #expect(try search.perform(on: disk, decompressor: nil)?.offset == Offset(offset))
       guard case .lookUp(let lookUp) = host.log.read(from: Offset(offset), bytesMax: 1, below: Offset(count)) else {
         throw Unexpected(what: "the position is known")

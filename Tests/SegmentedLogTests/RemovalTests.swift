@@ -110,11 +110,11 @@ struct RemovalTests {
 
   @Test("a cut that removes nothing gets the reserve too")
   func stalledCut() throws {
-    let point = try host.log.cutLookUp(to: Offset(7)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(7)).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: point, into: &effects) }
     try host.perform()
     host.ask { log, effects in log.mend(into: &effects) }
-    #expect(host.queue.first?.effect == .giveReserve)
+    #expect(host.queue.first?.effect == .releaseReserve)
   }
 
   @Test("those that are gone are not waited for when a later manifest fails")
@@ -126,7 +126,7 @@ struct RemovalTests {
     try host.perform(count)
     host.disk.bytesMax = 0
     try host.perform()
-    #expect(!host.failures.isEmpty && !host.log.wantsMending)
+    #expect(!host.failures.isEmpty && !host.log.needsRepair)
   }
 
   @Test("a new segment of the same name stays")

@@ -23,7 +23,7 @@ struct RestartTests {
     for _ in 0..<2 { try host.append(batch(), epoch: 3) }
     // If the old segment continues, the lookup reads its file.
     guard way == .cut, start > .zero else { return host }
-    let point = try host.log.cutLookUp(to: start + 1).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: start + 1).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: point, into: &effects) }
     return host
   }
@@ -65,7 +65,7 @@ struct RestartTests {
       }
       #expect(host.log.ends.syncedEndOffset == .zero && host.log.ends.writtenEndOffset == .zero)
       host.ask { log, effects in log.mend(into: &effects) }
-      #expect(host.queue.first?.effect == .giveReserve, "its old segments may be what fills the disk")
+      #expect(host.queue.first?.effect == .releaseReserve, "its old segments may be what fills the disk")
       try host.perform()
     }
     host.disk.bytesMax = .max

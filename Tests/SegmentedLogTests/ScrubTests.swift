@@ -17,7 +17,7 @@ struct ScrubTests {
   /// Scrubs everything durable, and returns the result of each piece.
   private func outcomes(_ host: SimulatedHost, bytesMax: Int = 300) throws -> [SegmentCheck.Outcome] {
     var found: [SegmentCheck.Outcome] = []
-    while let check = host.log.check(behind: found.last?.reached, bytesMax: bytesMax) {
+    while let check = host.log.check(after: found.last?.reached, bytesMax: bytesMax) {
       #expect(host.log.stillHolds(check))
       found.append(try check.perform(on: host.disk))
     }
@@ -63,9 +63,9 @@ struct ScrubTests {
     for _ in 0..<12 { try host.append(batch(bytes: 100)) }
     host.ask { $0.rewriteManifest(into: &$1) }
     try host.perform()
-    let point = try host.log.cutLookUp(to: Offset(6)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(6)).perform(on: host.disk)
     host.ask { $0.truncate(to: point, into: &$1) }
-    let check = try #require(host.log.check(behind: nil, bytesMax: 1 << 20))
+    let check = try #require(host.log.check(after: nil, bytesMax: 1 << 20))
     try host.perform()
     #expect(try check.perform(on: host.disk).indexes == .fine)
   }
@@ -83,9 +83,9 @@ struct ScrubTests {
     #expect(bySegment.values.map { $0.map(\.position).max() ?? 0 }.sorted() == segments.sorted())
     // Data that is not durable yet is not checked.
     try host.append(batch(), epoch: 4)
-    #expect(host.log.check(behind: found.last?.reached, bytesMax: bytesMax) == nil)
+    #expect(host.log.check(after: found.last?.reached, bytesMax: bytesMax) == nil)
     try host.perform()
-    #expect(host.log.check(behind: found.last?.reached, bytesMax: bytesMax) != nil)
+    #expect(host.log.check(after: found.last?.reached, bytesMax: bytesMax) != nil)
   }
 
   @Test("a pass goes on behind a segment that has been compacted while it was read")
@@ -93,9 +93,9 @@ struct ScrubTests {
     let host = try SimulatedHost(CompactionTests.configuration(segmentBytes: 400))
     for index in 0..<20 { try host.append(keyed([("key \(index / 2)", "v")], timestamp: host.now.rawValue)) }
     try host.perform()
-    let reached = try #require(host.log.check(behind: nil, bytesMax: 1)).perform(on: host.disk).reached
+    let reached = try #require(host.log.check(after: nil, bytesMax: 1)).perform(on: host.disk).reached
     try host.clean()
-    let next = try #require(host.log.check(behind: reached, bytesMax: 1)).perform(on: host.disk).reached
+    let next = try #require(host.log.check(after: reached, bytesMax: 1)).perform(on: host.disk).reached
     #expect(next.position.segment.base == host.log.segmentFacts[1].offsets.lowerBound)
   }
 
@@ -187,7 +187,7 @@ struct ScrubTests {
     let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
     for _ in 0..<6 { try host.append(batch(2, bytes: 60), epoch: 3) }
     try host.perform()
-    let cut = try host.log.cutLookUp(to: Offset(7)).perform(on: host.disk)
+    let cut = try host.log.truncationLookup(to: Offset(7)).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: cut, into: &effects) }
     let (active, now) = (try #require(host.log.segmentFacts.last).id, host.now)
     host.ask { log, effects in log.closeSegment(active, now: now, into: &effects) }
@@ -236,18 +236,18 @@ struct ScrubTests {
   @Test("what was cut off, deleted or grown while it was read is no damage")
   func changes() throws {
     let host = try written()
-    let first = try #require(host.log.check(behind: nil, bytesMax: 300))
-    let last = try #require(host.log.check(behind: try outcomes(host).dropLast().last?.reached, bytesMax: 300))
+    let first = try #require(host.log.check(after: nil, bytesMax: 300))
+    let last = try #require(host.log.check(after: try outcomes(host).dropLast().last?.reached, bytesMax: 300))
     try host.append(batch(), epoch: 4)
     try host.perform()
     #expect(host.log.stillHolds(first) && host.log.stillHolds(last))
 
-    let cut = try host.log.cutLookUp(to: host.log.logEndOffset - 3).perform(on: host.disk)
+    let cut = try host.log.truncationLookup(to: host.log.logEndOffset - 3).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: cut, into: &effects) }
     try host.perform()
     #expect(!host.log.stillHolds(last))
 
-    let again = try #require(host.log.check(behind: nil, bytesMax: 300))
+    let again = try #require(host.log.check(after: nil, bytesMax: 300))
     host.ask { log, effects in log.deleteRecords(before: Offset(10), now: Timestamp(0), into: &effects) }
     host.ask { log, effects in
       log.applyRetention(now: host.now, highWatermark: log.logEndOffset, into: &effects)

@@ -179,7 +179,7 @@ struct SegmentedLogTests {
     for index in 0..<60 { try host.append(batch(3, timestamp: 100 * Int64(index))) }
     try host.perform()
     func find(_ timestamp: Int64, below limit: Int64 = 180) throws -> TimestampedOffset? {
-      try host.log.timeLookUp(Timestamp(timestamp), below: Offset(limit))?.perform(on: host.disk, decompressor: nil)
+      try host.log.timeLookup(Timestamp(timestamp), below: Offset(limit))?.perform(on: host.disk, decompressor: nil)
     }
     #expect(host.log.segmentsCount > 2)
     for index in stride(from: Int64(0), to: 60, by: 7) {
@@ -272,7 +272,7 @@ struct SegmentedLogTests {
     try host.perform()
     // Reading the beginning would meet this.
     host.disk.files[LogFile.records(SegmentID(.zero)).name]!.current[5500] ^= 1
-    let point = try host.log.cutLookUp(to: Offset(190)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(190)).perform(on: host.disk)
     #expect(point.place.offset == Offset(190) && point.newest == host.log.newest)
   }
 
@@ -288,7 +288,7 @@ struct SegmentedLogTests {
     }
     try host.perform()
     let wanted = Int64.random(in: 0...180, using: &random)
-    let point = try host.log.cutLookUp(to: Offset(wanted)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(wanted)).perform(on: host.disk)
     #expect(point.place.offset == Offset(wanted / 3 * 3))
     #expect(point.newest?.timestamp ?? Timestamp(1) == Timestamp(wanted / 3 + 1) || point.place.position == 0)
     host.ask { log, effects in log.truncate(to: point, into: &effects) }
@@ -329,7 +329,7 @@ extension Timestamp {
 @Suite("Cuts")
 struct CutTests {
   private func cut(_ host: SimulatedHost, to end: Int64) throws {
-    let point = try host.log.cutLookUp(to: Offset(end)).perform(on: host.disk)
+    let point = try host.log.truncationLookup(to: Offset(end)).perform(on: host.disk)
     host.ask { $0.truncate(to: point, into: &$1) }
   }
 

@@ -9,9 +9,9 @@ import Transport
 /// A damaged replica is set aside and copied again from the others, and no reader gets a wrong byte.
 extension BrokerReplicationTests {
   /// Waits until the replica on `broker` has been set aside, is in sync again, and equals the others.
-  private func untilMended(_ cluster: LocalCluster, on broker: Int32, putAside: Bool = true) async throws {
+  private func untilMended(_ cluster: LocalCluster, on broker: Int32, setAside: Bool = true) async throws {
     let place = try await place(cluster, 0)
-    if putAside {
+    if setAside {
       try await until("the damaged replica is put aside") { await cluster.hasPutAside(place, on: .broker(broker)) }
     }
     try await until("broker \(broker) is in sync again") {
@@ -85,7 +85,7 @@ extension BrokerReplicationTests {
     }
   }
 
-  @Test("a leader epoch that changed behind the checkpoint is found, and the replica mended", arguments: [true, false])
+  @Test("a leader epoch that changed after the checkpoint is found, and the replica mended", arguments: [true, false])
   func changedEpoch(ofLeader: Bool) async throws {
     try await LocalCluster.with(.init(brokers: 3)) { cluster in
       try await cluster.createTopic("t", partitions: 1)
@@ -191,7 +191,7 @@ extension BrokerReplicationTests {
       try await cluster.removeDisk(of: .broker(first))
       try await cluster.start(.broker(first))
       let begin = ContinuousClock.now
-      try await untilMended(cluster, on: first, putAside: false)
+      try await untilMended(cluster, on: first, setAside: false)
       #expect(ContinuousClock.now - begin < .seconds(20))
       #expect(try await values(cluster, 0, through: .broker(first)) == expected(50))
     }
@@ -207,7 +207,7 @@ extension BrokerReplicationTests {
       await cluster.stop(.broker(first))
       try await cluster.removeReplica(of: try await place(cluster, 0), on: .broker(first))
       try await cluster.start(.broker(first))
-      try await untilMended(cluster, on: first, putAside: false)
+      try await untilMended(cluster, on: first, setAside: false)
       #expect(try await values(cluster, 0, through: .broker(through)) == expected(50))
     }
   }

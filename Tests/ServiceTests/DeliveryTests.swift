@@ -95,8 +95,8 @@ struct DeliveryTests {
         let got = try Wire.ReplicateResponse(decoding: sent.encoded().head).answer(to: member)
         #expect(got?.0 == position && got?.1 == answer)
       }
-      let word = try FollowerWord(position.wire(place, creditBytes: 77), of: member)
-      let question = FollowerQuestion(position: position, creditBytes: 77)
+      let word = try FollowerMessage(position.wire(place, creditBytes: 77), of: member)
+      let question = DivergenceQuery(position: position, creditBytes: 77)
       guard case .asks(question) = word.matter, word.place == place else {
         Issue.record("\(word)")
         continue

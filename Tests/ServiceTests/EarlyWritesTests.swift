@@ -67,7 +67,7 @@ struct EarlyWritesTests {
 
   @Test("only what is missing before them is waited for")
   func reasons() {
-    let waiting = ErrorReason.allCases.filter { Refusal($0, "").isForWantOfEarlierWrites }
+    let waiting = ErrorReason.allCases.filter { Refusal($0, "").isSequenceGap }
     #expect(Set(waiting) == [.outOfOrderSequence, .unknownProducerID])
   }
 }

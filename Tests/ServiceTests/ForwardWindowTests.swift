@@ -37,7 +37,7 @@ struct ForwardWindowTests {
     func answerAll() { while !unanswered.isEmpty { window.leave(unanswered.removeFirst()) } }
   }
 
-  private func numbered(_ number: Int32) -> Write { Write(number: number, producer: one.behind(number)) }
+  private func numbered(_ number: Int32) -> Write { Write(number: number, producer: one.advanced(by: number)) }
 
   /// True if a write to this broker may be appended immediately.
   private func goes(_ window: ForwardWindow<Write>, _ place: TopicPartition) -> Bool {

@@ -13,7 +13,7 @@ struct OpenRequestsTests {
     #expect(requests.remove(first) == "first" && requests.remove(first) == nil)
     let third = requests.insert("third")
     #expect(requests.remove(first) == nil && requests.ids { $0 == "third" } == [third])
-    #expect(Set([first, second, third, requests.nameOfAnother()]).count == 4)
+    #expect(Set([first, second, third, requests.makeUntrackedID()]).count == 4)
     #expect(requests.ids { _ in true } == [third, second])
   }
 
@@ -32,7 +32,7 @@ struct OpenRequestsTests {
   @Test("that somebody else keeps are not among them")
   func others() {
     var requests = OpenRequests<Int>()
-    let other = requests.nameOfAnother()
+    let other = requests.makeUntrackedID()
     #expect(requests.remove(other) == nil && requests.isEmpty)
   }
 }

@@ -32,12 +32,12 @@ struct ScrubScheduleTests {
       let reached = self.place(7, 70)
       schedule.reached(reached, reading: 70, of: 70)
       #expect(schedule.next(among: replicas([]), at: after(Int64(second))) == place)
-      #expect(schedule.current?.behind == reached)
+      #expect(schedule.current?.reached == reached)
       schedule.passed(at: after(Int64(second)))
     }
     #expect(schedule.next(among: replicas(places), at: after(99)) == nil)
     #expect(schedule.next(among: replicas(places), at: after(102)) == places[0])
-    #expect(schedule.current?.behind == nil)
+    #expect(schedule.current?.reached == nil)
     schedule.passed(at: after(102))
     #expect(schedule.next(among: replicas(places), at: after(103)) == places[1])
   }

@@ -11,8 +11,8 @@ struct ShiftTests {
   func repeated() {
     let (silence, refusal) = (Status(.unavailable, "no answer"), Status(Refusal(.notGroupCoordinator, "moved")))
     var request = NewswireV1.ResetOffsetsRequest(group: "g", to: .shift(-5))
-    #expect(!request.mayRepeat(after: silence) && request.mayRepeat(after: refusal))
+    #expect(!request.mayRetry(after: silence) && request.mayRetry(after: refusal))
     request.to = .offset(5)
-    #expect(request.mayRepeat(after: silence))
+    #expect(request.mayRetry(after: silence))
   }
 }

@@ -283,7 +283,7 @@ struct ChannelCallTests {
   func tooLarge() async throws {
     let server = try await ClearServer { router in
       router.unary(Echo.unary) { request, call in
-        call.isAnswerCompressed = request.typeURL == "gzip"
+        call.isResponseCompressed = request.typeURL == "gzip"
         call.reply(Parcel(value: [UInt8](repeating: 0, count: Int(request.value.first ?? 0) << 10)))
       }
     }

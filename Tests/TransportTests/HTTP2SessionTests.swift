@@ -374,7 +374,7 @@ struct HTTP2SessionTests {
       var held: [ByteSlice] = []
       for isExempt in [false, false, true] {
         pair.server.onRequest = { stream, handler in
-          stream.heedsBudget = !isExempt
+          stream.usesMemoryBudget = !isExempt
           handler.onMessage = { held.append($0) }
         }
         try pair.open().0.send([UInt8](repeating: 1, count: 100_000))

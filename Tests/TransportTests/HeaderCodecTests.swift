@@ -60,7 +60,7 @@ struct HeaderCodecTests {
       return block
     }
     func end(_ head: [(String, String)], _ trailers: [(String, String)]) throws -> (Status, Metadata) {
-      var reader = AnswerReader()
+      var reader = ResponseParser()
       try latest.headers(block(head), to: &reader)
       latest.trailers(block(trailers), to: &reader)
       return (reader.end, reader.initialMetadata)

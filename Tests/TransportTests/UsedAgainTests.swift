@@ -123,7 +123,7 @@ struct UsedAgainTests {
 
   @Test("pieces lie apart until their memory is given up")
   func pieces() {
-    let cutter = ByteCutter(chunkBytes: 64)
+    let cutter = ChunkAllocator(chunkBytes: 64)
     var pieces = (0..<40).map { _ in cutter.room(for: 8) }
     #expect(Set(pieces.map { $0.storage.base + $0.offset }).count == 40)
     let large = cutter.room(for: 65)

@@ -118,7 +118,7 @@ extension Admin {
     )]
   ) async throws -> [TopicPartition: Answer] {
     let deadline = ContinuousClock.now + cluster.configuration.requestTimeout
-    let pause = RetryPause()
+    let pause = RetryBackoff()
     var random = SystemRandom()
     var open = questions
     var ids: [String: TopicID] = [:]
@@ -146,7 +146,7 @@ extension Admin {
         }
         for found in all {
           if let error = found.error.map({ NewswireError($0) }) {
-            guard error.isRetriable || error.isOfLateMetadata else { throw error }
+            guard error.isRetriable || error.suggestsStaleMetadata else { throw error }
             failure = error
           } else {
             answers[found.partition] = found.answer

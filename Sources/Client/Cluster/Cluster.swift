@@ -78,7 +78,7 @@ final class Cluster: Sendable {
     if role != nil { try await learnNodes(timeout) }
     return try await call({ $0.channels(role) }, method, request, timeout: timeout, isIdempotent: isIdempotent) {
       error in
-      guard isIdempotent || !error.leavesOutcomeOpen || error.isUnprocessed else {
+      guard isIdempotent || !error.leavesOutcomeUnknown || error.isUnprocessed else {
         return NewswireError(.outcomeUnknown, "the call may or may not have taken effect: \(error.message)")
       }
       let isKnown = try await self.run(self.link) { link in role.map { !link.cache.nodes($0).isEmpty } ?? true }
@@ -121,7 +121,7 @@ final class Cluster: Sendable {
   ) async throws -> Answer {
     let patience = try await run(link) { $0.patience }
     let deadline = ContinuousClock.now + min(timeout ?? patience, patience)
-    let pause = RetryPause()
+    let pause = RetryBackoff()
     var random = SystemRandom()
     var attempt = 0
     var previous: NewswireError?

@@ -85,7 +85,7 @@ final class ClusterLink {
     options.connectionWindowBytes = 32 << 20
     options.closeGrace = .zero
     // Consumers limit what they receive, and an application may keep it for as long as it likes.
-    options.heedsBudget = false
+    options.usesMemoryBudget = false
     // A node that hangs cannot say that others have taken over. Any incoming data counts as a sign of life.
     options.keepaliveInterval = .seconds(2)
     options.keepaliveTimeout = .seconds(2)

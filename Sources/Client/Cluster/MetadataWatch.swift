@@ -27,7 +27,7 @@ final class MetadataWatch {
   private var described = MetadataCache()
   private var failures = 0
   private var random = SystemRandom()
-  private let pause = RetryPause(initial: .milliseconds(100), longest: .seconds(5))
+  private let pause = RetryBackoff(initial: .milliseconds(100), longest: .seconds(5))
 
   init(link: ClusterLink) {
     self.link = link

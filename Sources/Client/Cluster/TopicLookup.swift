@@ -26,7 +26,7 @@ final class TopicLookup {
   private var askedAt: [String: Instant] = [:]
   private var isAskingForNodes = false
   private var attempts = 0
-  private let pause = RetryPause()
+  private let pause = RetryBackoff()
   private var random = SystemRandom()
 
   init(link: ClusterLink) { self.link = link }

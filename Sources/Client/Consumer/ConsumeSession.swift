@@ -204,7 +204,7 @@ final class ConsumeSession {
       case .failed(let partition, let error):
         let isListed =
           link.cache.has(partition) && plan.timeUnknown(partition, at: loop.now) < link.configuration.requestTimeout
-        guard error.isOfLateMetadata, outlivesTopics || isListed else {
+        guard error.suggestsStaleMetadata, outlivesTopics || isListed else {
           queue.finish(error)
           continue
         }

@@ -58,7 +58,7 @@ struct FetchPlan {
   static let corruptMax = 30
 
   let resetPolicy: ResetPolicy
-  let pause: RetryPause
+  let pause: RetryBackoff
   /// How long to keep retrying an unknown topic. A newly created topic may not have reached every node yet.
   let unknownTopicPatience: Duration
   private var entries: [TopicPartition: Entry] = [:]
@@ -71,7 +71,7 @@ struct FetchPlan {
   private var jitter: Double?
 
   init(
-    resetPolicy: ResetPolicy, pause: RetryPause = RetryPause(), unknownTopicPatience: Duration = .seconds(2)
+    resetPolicy: ResetPolicy, pause: RetryBackoff = RetryBackoff(), unknownTopicPatience: Duration = .seconds(2)
   ) {
     self.resetPolicy = resetPolicy
     self.pause = pause
@@ -294,10 +294,10 @@ struct FetchPlan {
     entries[partition] = Entry(position: .offset(end))
     guard resetPolicy == .fail else { return }
     entries[partition]!.reading = .ended
-    let words =
+    let message =
       "partition \(partition) has lost records that were read, and has others from offset \(end) on: read from there"
     pendingEffects.append(
-      .failed(partition, NewswireError(.offsetOutOfRange, words, metadata: ["end_offset": "\(end)"])))
+      .failed(partition, NewswireError(.offsetOutOfRange, message, metadata: ["end_offset": "\(end)"])))
   }
 
   private mutating func fail(
@@ -305,7 +305,7 @@ struct FetchPlan {
     using generator: inout some RandomNumberGenerator
   ) {
     entries[partition]!.failures += 1
-    let jitter = jitter ?? RetryPause.jitter(using: &generator)
+    let jitter = jitter ?? RetryBackoff.jitter(using: &generator)
     self.jitter = jitter
     let delay = pause.delay(attempt: entries[partition]!.failures, jitter: jitter)
     if error.reason == .fencedLeaderEpoch, let end = error.metadata["end_offset"].flatMap({ Int64($0) }) {
@@ -320,7 +320,7 @@ struct FetchPlan {
     } else if error.reason == .dataCorrupt, entries[partition]!.failures > Self.corruptMax {
       entries[partition]!.reading = .ended
       pendingEffects.append(.failed(partition, error))
-    } else if error.isOfLateMetadata ? !isUnknownForGood(partition, now) : error.isWorthRepeating {
+    } else if error.suggestsStaleMetadata ? !isUnknownForGood(partition, now) : error.isWorthRetrying {
       entries[partition]!.reading = .waits(until: now + delay)
       if error.concernsLeadership { stale.insert(partition.topic) }
     } else {

@@ -58,7 +58,7 @@ struct GroupMember {
 
   let topics: [String]
   let isStatic: Bool
-  let pause: RetryPause
+  let pause: RetryBackoff
   private var state = State.joining
   /// The epoch to commit with; nil if there is none.
   private(set) var epoch: Int32?
@@ -78,7 +78,7 @@ struct GroupMember {
   /// True if that join may arrive after the latest heartbeat.
   private var mayBeOvertaken = false
 
-  init(topics: [String], isStatic: Bool, pause: RetryPause = RetryPause()) {
+  init(topics: [String], isStatic: Bool, pause: RetryBackoff = RetryBackoff()) {
     self.topics = topics
     self.isStatic = isStatic
     self.pause = pause
@@ -128,7 +128,7 @@ struct GroupMember {
       // Until the group has been told, nobody else gets the partitions. If it cannot be, the member's session expires.
       let isInTime = now + delay - leftAt < Self.farewellMax
       let isEarly = mayBeOvertaken && error.reason == .unknownMemberID
-      if isInTime, isEarly || error.isWorthRepeating { return [heartbeat(now: now, after: delay)] }
+      if isInTime, isEarly || error.isWorthRetrying { return [heartbeat(now: now, after: delay)] }
       state = .gone
       return []
     }
@@ -138,7 +138,7 @@ struct GroupMember {
     case .heartbeatSuperseded:
       // A node retried an earlier heartbeat, which arrived after this one.
       return [heartbeat(now: now, after: delay)]
-    case _ where error.isWorthRepeating:
+    case _ where error.isWorthRetrying:
       // Once the session has expired, others may read what this member owns.
       if let lastContact, now + delay - lastContact >= sessionTimeout { return rejoin(now: now, after: delay) }
       return [heartbeat(now: now, after: delay)]

@@ -59,7 +59,7 @@ final class OffsetCommits {
   /// The commit that is in flight or waiting to be retried.
   private var current: Commit?
   private var committed: [TopicPartition: GroupSession.Offset] = [:]
-  private let pause = RetryPause()
+  private let pause = RetryBackoff()
   private var random = SystemRandom()
 
   init(session: GroupSession) { self.session = session }

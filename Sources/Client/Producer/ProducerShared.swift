@@ -12,7 +12,7 @@ final class ProducerShared: Sendable {
   private let intake: Mutex<ProducerIntake>
 
   init(options: ProducerOptions, loop: EventLoop) {
-    // Acknowledgements come in bursts. Waiting tasks are woken behind one, not for each buffer that it frees.
+    // Acknowledgements come in bursts. Waiting tasks are woken after one, not for each buffer that it frees.
     pool = BufferPool(bytesMax: max(options.bufferBytes, 1 << 20)) { [gate] in loop.execute { gate.open() } }
     intake = Mutex(ProducerIntake(accumulator: RecordAccumulator(limits: options.limits, pool: pool)))
   }
@@ -48,9 +48,9 @@ final class ProducerShared: Sendable {
   /// True if the topic is not being looked up yet, so that the caller has to. Throws once if that has failed.
   func beginLookUp(of topic: String) throws(NewswireError) -> Bool {
     try intake.withLock { (intake) throws(NewswireError) in
-      switch intake.lookUps.updateValue(.underWay, forKey: topic) {
+      switch intake.lookUps.updateValue(.inFlight, forKey: topic) {
       case nil: return true
-      case .underWay: return false
+      case .inFlight: return false
       case .failed(let error):
         intake.lookUps[topic] = nil
         throw error

@@ -88,12 +88,12 @@ struct ActiveMetadata: Sendable {
     if case .success = answer, let process = request.sender, let dead = rollCall.answered(process, isDead: false) {
       fence(dead, into: &effects)
     }
-    if case .failure(let refusal) = answer, refusal.reason == .idInUse { lookForOther(request, into: &effects) }
+    if case .failure(let refusal) = answer, refusal.reason == .idInUse { probeRival(request, into: &effects) }
   }
 
   /// Probes the process that holds the ID requested by another one. If it is dead, the new process need not wait for
   /// the lease.
-  private mutating func lookForOther(_ request: MetadataRequest, into effects: inout [ClusterMetadata.Effect]) {
+  private mutating func probeRival(_ request: MetadataRequest, into effects: inout [ClusterMetadata.Effect]) {
     guard let process = draft.rival(of: request), !suspicions.contains(process), !rollCall.awaits(process) else {
       return
     }

@@ -19,7 +19,7 @@ public struct ClusterMetadata: Sendable {
     /// These records are committed, starting at this offset. Reported exactly once and in order, whoever proposed them.
     case recordsCommitted([MetadataRecord], at: MetadataOffset)
     /// The records from this offset on could not be written and never will be.
-    case recordsGivenUp(Refusal, from: MetadataOffset)
+    case recordsDiscarded(Refusal, from: MetadataOffset)
     /// A node's metadata stream has disconnected.
     case connectionLost(LostNode)
     /// A probe of a process has finished.
@@ -76,7 +76,7 @@ public struct ClusterMetadata: Sendable {
       precondition(offset == committed.endOffset, "committed records must come in order")
       for (index, record) in records.enumerated() { committed.apply(record, at: offset + Int64(index)) }
       active?.committed(records.count, upTo: committed.endOffset, into: &effects)
-    case .recordsGivenUp(let refusal, let offset):
+    case .recordsDiscarded(let refusal, let offset):
       precondition(offset >= committed.endOffset, "what is committed cannot be given up")
       active?.takeBack(from: offset, refusal, committed: committed, at: now, into: &effects)
     case .connectionLost(let node): active?.suspect(node, into: &effects)

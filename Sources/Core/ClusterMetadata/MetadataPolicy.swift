@@ -19,7 +19,7 @@ public struct MetadataPolicy: Hashable, Sendable {
   /// The number of partitions of `__consumer_offsets`, fixed when it is created.
   public var consumerOffsetsPartitionCount = 50
   /// The maximum number of partitions being moved at once; further moves wait.
-  public var movesAtOnceMax = 20
+  public var concurrentMovesMax = 20
   /// Whether leaders and replicas are balanced automatically.
   public var balances = true
   /// The time between two balancing steps.

@@ -83,18 +83,18 @@ public struct RegisterBroker: Hashable, Sendable {
   /// The feature levels it supports.
   public var featureLevels: ClosedRange<FeatureLevel>
   /// Replicas that have lost durable records, and how far their logs still reach.
-  public var damaged: [TopicPartition: LogReach]
+  public var damaged: [TopicPartition: OffsetAndEpoch]
   /// Replicas that the last process has not closed, and how far their logs still reach. Those that are
   /// never synced may have lost records.
-  public var unsynced: [TopicPartition: LogReach]
+  public var unsynced: [TopicPartition: OffsetAndEpoch]
   /// What each disk folder remembers about the processes that used it.
-  public var folderUses: [UUID128: FolderMemory]
+  public var folderUses: [UUID128: FolderHistory]
 
   /// Creates a registration request.
   public init(
     registration: BrokerRegistration, clusterID: UUID128?,
-    featureLevels: ClosedRange<FeatureLevel> = .first ... .first, damaged: [TopicPartition: LogReach] = [:],
-    unsynced: [TopicPartition: LogReach] = [:], folderUses: [UUID128: FolderMemory] = [:]
+    featureLevels: ClosedRange<FeatureLevel> = .first ... .first, damaged: [TopicPartition: OffsetAndEpoch] = [:],
+    unsynced: [TopicPartition: OffsetAndEpoch] = [:], folderUses: [UUID128: FolderHistory] = [:]
   ) {
     self.registration = registration
     self.clusterID = clusterID
@@ -117,7 +117,7 @@ public struct RegisterBroker: Hashable, Sendable {
   }
 
   /// How far the replica's log reaches, if it may have lost acknowledged records that were not synced.
-  func unsynced(_ place: TopicPartition, of topic: Topic) -> LogReach? {
+  func unsynced(_ place: TopicPartition, of topic: Topic) -> OffsetAndEpoch? {
     // Not the broker's last registration: the folder may have failed or been absent during that one.
     let used = topic[place.partition]?.folder(on: registration.id).flatMap { folderUses[$0]?.epoch.rawValue } ?? 0
     return topic.configuration.flush == .os || max(used, 0) < topic.syncedSince.rawValue
@@ -125,9 +125,9 @@ public struct RegisterBroker: Hashable, Sendable {
   }
 
   /// How far the replica's log reaches, if it may be damaged.
-  func damage(_ place: TopicPartition) -> LogReach? { reach(of: place, in: damaged) }
+  func damage(_ place: TopicPartition) -> OffsetAndEpoch? { reach(of: place, in: damaged) }
 
-  private func reach(of place: TopicPartition, in logs: [TopicPartition: LogReach]) -> LogReach? {
+  private func reach(of place: TopicPartition, in logs: [TopicPartition: OffsetAndEpoch]) -> OffsetAndEpoch? {
     logs[place] ?? (logs.count < Self.logsMax ? nil : .nothing)
   }
 
@@ -145,7 +145,7 @@ public struct RegisterBroker: Hashable, Sendable {
 }
 
 /// What a disk folder remembers about the processes that used it.
-public struct FolderMemory: Hashable, Sendable {
+public struct FolderHistory: Hashable, Sendable {
   /// The last registration that the folder is certain to have seen.
   public var epoch: BrokerEpoch
   /// The process of that registration, and any that may have registered since.
@@ -161,12 +161,12 @@ public struct FolderMemory: Hashable, Sendable {
 /// Damage to a replica, found by a running broker.
 public struct FoundDamage: Hashable, Sendable {
   /// How far the intact part of its log reaches.
-  public var end: LogReach
+  public var end: OffsetAndEpoch
   /// The newest leader epoch that the broker knew at the time. Leaders of later epochs do not rely on the lost records.
   public var leaderEpoch: LeaderEpoch
 
   /// Creates a report of damage found in `leaderEpoch`.
-  public init(end: LogReach, leaderEpoch: LeaderEpoch) {
+  public init(end: OffsetAndEpoch, leaderEpoch: LeaderEpoch) {
     self.end = end
     self.leaderEpoch = leaderEpoch
   }

@@ -28,11 +28,11 @@ public struct ElectLeaders: Hashable, Sendable {
 
   /// A replica, as its broker describes it.
   public struct Candidate: Hashable, Sendable {
-    let end: LogReach
+    let end: OffsetAndEpoch
     let folder: UUID128?
 
     /// Describes a log that reaches to `end`, in this disk folder if that is known.
-    public init(end: LogReach, folder: UUID128? = nil) {
+    public init(end: OffsetAndEpoch, folder: UUID128? = nil) {
       self.end = end
       self.folder = folder
     }
@@ -59,7 +59,7 @@ public struct ElectLeaders: Hashable, Sendable {
     /// Its current leader.
     public let leader: Result<BrokerID, Refusal>
     /// After an unclean election, how far the leader's log reaches. Acknowledged records beyond it are lost.
-    public var end: LogReach?
+    public var end: OffsetAndEpoch?
     /// After an unclean election, other replicas that may hold acknowledged records the leader lacks.
     public var passedOver: [BrokerID] = []
   }

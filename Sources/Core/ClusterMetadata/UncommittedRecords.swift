@@ -14,7 +14,7 @@ public struct UncommittedRecords: Sendable {
   private var end: MetadataOffset { start + Int64(records.count) }
 
   /// Adds records on their way to the log, starting at `offset`. Returns false if they follow records that have been
-  /// discarded; the resulting `recordsGivenUp` event then rolls these back too.
+  /// discarded; the resulting `recordsDiscarded` event then rolls these back too.
   public mutating func append(_ new: [MetadataRecord], at offset: MetadataOffset) -> Bool {
     guard offset == end else { return false }
     records += new
@@ -36,7 +36,7 @@ public struct UncommittedRecords: Sendable {
     if let givenUp, givenUp.from < end {
       let from = max(givenUp.from, start)
       records.removeLast(Int(end - from))
-      events.append(.recordsGivenUp(givenUp.refusal, from: from))
+      events.append(.recordsDiscarded(givenUp.refusal, from: from))
     }
     return events
   }

@@ -92,7 +92,7 @@ public struct GroupHeartbeat: Hashable, Sendable {
     /// Leave permanently.
     case leave
     /// Leave temporarily, as a static member that will return.
-    case leaveForNow
+    case leaveTemporarily
   }
 
   /// The group.

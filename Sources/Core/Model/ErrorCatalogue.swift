@@ -169,7 +169,7 @@ public struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
     self.field = field
   }
 
-  /// Decodes a refusal that was sent with the catalogue's advice behind its message.
+  /// Decodes a refusal that was sent with the catalogue's advice after its message.
   public init(received message: String, _ reason: ErrorReason, metadata: [String: String], field: String?) {
     let advice = ": \(Self.entry(of: reason, metadata).advice)"
     self.init(

@@ -12,7 +12,7 @@ struct WaitingDeletion: Hashable, Sendable {
 /// that no future leader can start earlier.
 extension Partition {
   /// How long to wait for the in-sync replicas.
-  static let deletionPatience = Duration.seconds(20)
+  static let deletionTimeout = Duration.seconds(20)
 
   mutating func delete(
     _ request: RequestID, before offset: Offset?, _ moment: Moment, into effects: inout [PartitionEffect]
@@ -49,7 +49,7 @@ extension Partition {
     let refusal = Refusal(
       .deadlineExceeded,
       "the records of \(name) are deleted here, but not all in-sync replicas have confirmed that; try again")
-    refuseDeletions(refusal, into: &effects) { now - $0.since > Self.deletionPatience }
+    refuseDeletions(refusal, into: &effects) { now - $0.since > Self.deletionTimeout }
   }
 
   mutating func refuseDeletions(

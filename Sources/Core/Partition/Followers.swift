@@ -13,10 +13,11 @@ extension Partition {
     switch answer {
     case .agreed:
       followerHolds(
-        position.replica, leadership.epoch, leadership.heldForSure(at: position), from: position.logStartOffset, moment,
+        position.replica, leadership.epoch, leadership.confirmedOffset(at: position), from: position.logStartOffset,
+        moment,
         into: &effects)
     case .beginAt:
-      leadership.tellToBeginAnew(position)
+      leadership.noteToldToStartOver(position)
       role = .leader(leadership)
     case .diverged, .refused: break
     }
@@ -40,11 +41,11 @@ extension Partition {
     }
     // Copying starts at a batch boundary, so it may include records before the log start; the follower drops them
     // again.
-    guard position.logEndOffset >= log.keptStartOffset else { return beginAnew(history) }
+    guard position.logEndOffset >= log.keptStartOffset else { return startOver(history) }
     // The follower may hold deleted records whose tombstones have already been removed here.
     let mayHoldDeleted =
       position.logEndOffset > log.logStartOffset && position.logEndOffset < history.tombstonesRemovedEnd
-    guard !mayHoldDeleted || leadership.knows(position) else { return beginAnew(history) }
+    guard !mayHoldDeleted || leadership.knows(position) else { return startOver(history) }
     // Batches from an earlier leader that are not written yet may still be discarded, so no follower may rely on them.
     guard position.logEndOffset <= log.writtenEndOffset || log.writtenEndOffset == log.logEndOffset else {
       return .refused(
@@ -58,12 +59,12 @@ extension Partition {
       // A log without batches cannot diverge. But if an earlier leader has let it start beyond where this one began, that was
       // an unclean election, and the records in between were never deleted.
       let latestStart = max(leadership.startOffset, log.keptStartOffset)
-      return position.logEndOffset <= latestStart ? agreed : beginAnew(history)
+      return position.logEndOffset <= latestStart ? agreed : startOver(history)
     }
     let acknowledged = leadership.inSync.committed.contains(position.replica.broker) ? leadership.highWatermark : .zero
     guard let own = epochs.end(of: lastEpoch, logEndOffset: log.logEndOffset) else {
       // The epoch is older than this log's history, or newer than its last epoch.
-      guard let latest = epochs.latest, lastEpoch > latest else { return beginAnew(history) }
+      guard let latest = epochs.latest, lastEpoch > latest else { return startOver(history) }
       return .diverged(epoch: latest, endOffset: log.logEndOffset, acknowledged: acknowledged)
     }
     guard own.epoch == lastEpoch, position.logEndOffset <= own.endOffset else {
@@ -79,7 +80,7 @@ extension Partition {
   }
 
   /// Tells a follower to start over at this log's start, with the producers that its records will not reveal.
-  private func beginAnew(_ history: LogHistory) -> FollowerAnswer {
+  private func startOver(_ history: LogHistory) -> FollowerAnswer {
     .beginAt(log.keptStartOffset, producers: history.producers.atStart(log.keptStartOffset))
   }
 

@@ -31,10 +31,10 @@ public struct Following: Hashable, Sendable {
   /// The log start last requested from the log.
   var askedLogStart = Offset.zero
   /// True if the log has been emptied under this leader.
-  var hasBegunAnew = false
+  var hasStartedOver = false
 
   /// How long to wait for the leader's answer before asking again.
-  static let askingPatience = Duration.milliseconds(500)
+  static let queryTimeout = Duration.milliseconds(500)
 }
 
 extension Partition {
@@ -79,7 +79,7 @@ extension Partition {
     case .agreed(let highWatermark, let logStart):
       following.stage = .copying
       // The leader doubts the questions of a replica that it has told to begin anew.
-      if following.hasBegunAnew, held > .zero { following.toldHeld = nil }
+      if following.hasStartedOver, held > .zero { following.toldHeld = nil }
       role = .follower(following)
       learn(highWatermark, logStart, into: &effects)
       tellHeld(into: &effects)
@@ -95,9 +95,9 @@ extension Partition {
         return logContradicted(lostAgreement(end, acknowledged), into: &effects)
       }
       // After an unclean election, the logs may agree only on records that are deleted here.
-      if common < log.logStartOffset { return beginAnew(at: .zero, ProducerStates(), following, into: &effects) }
+      if common < log.logStartOffset { return startOver(at: .zero, ProducerStates(), following, into: &effects) }
       cut(to: end, following, into: &effects)
-    case .beginAt(let offset, let producers): beginAnew(at: offset, producers, following, into: &effects)
+    case .beginAt(let offset, let producers): startOver(at: offset, producers, following, into: &effects)
     case .refused:
       // The metadata will name the new leader; until then, this one is asked again periodically.
       break
@@ -125,12 +125,12 @@ extension Partition {
         + "\(acknowledged) in sync with it")
   }
 
-  private mutating func beginAnew(
+  private mutating func startOver(
     at offset: Offset, _ producers: ProducerStates, _ following: Following, into effects: inout [PartitionEffect]
   ) {
     var following = following
     following.stage = .cutting
-    following.hasBegunAnew = true
+    following.hasStartedOver = true
     following.highWatermark = min(following.highWatermark, offset)
     role = .follower(following)
     isCutting = true
@@ -144,15 +144,15 @@ extension Partition {
     following.highWatermark = min(following.highWatermark, end)
     role = .follower(following)
     isCutting = true
-    effects.append(.cutLog(to: end))
+    effects.append(.truncateLog(to: end))
   }
 
-  mutating func logCut(_ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]) {
+  mutating func logTruncated(_ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]) {
     if endCutting(ends, moment, into: &effects) { askLeader(moment, into: &effects) }
   }
 
   /// Handles a truncation postponed because the disk is full. The leader is asked again, but not immediately.
-  mutating func cutPutOff(_ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]) {
+  mutating func truncationDeferred(_ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]) {
     _ = endCutting(ends, moment, into: &effects)
   }
 
@@ -186,7 +186,7 @@ extension Partition {
         $0.baseOffset < log.logEndOffset && log.logEndOffset < $0.nextOffset && !$0.isGap
       })
     {
-      return beginAnew(at: .zero, ProducerStates(), following, into: &effects)
+      return startOver(at: .zero, ProducerStates(), following, into: &effects)
     }
     guard isContinuation(delivery, moment.history.epochs.latest) else { return askLeader(moment, into: &effects) }
     for (index, batch) in delivery.batches.enumerated() {
@@ -243,7 +243,7 @@ extension Partition {
 
   mutating func askAgain(_ moment: Moment, into effects: inout [PartitionEffect]) {
     guard case .follower(let following) = role, case .asking(_, let since) = following.stage,
-      moment.instant - since > Following.askingPatience
+      moment.instant - since > Following.queryTimeout
     else { return }
     askLeader(moment, into: &effects)
   }

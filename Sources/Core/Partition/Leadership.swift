@@ -13,7 +13,7 @@ public struct Leadership: Sendable {
     let leaderEpoch: LeaderEpoch
     let maxTimestamp: Timestamp
     /// True if all its records were already in the log.
-    let isRepeated: Bool
+    let isDuplicate: Bool
     /// The answer once the records are safe, if they were already in the log at an unknown offset.
     let refusal: Refusal?
   }
@@ -71,9 +71,9 @@ public struct Leadership: Sendable {
   /// After a pause of this length, followers are marked as caught up before the log grows.
   private static let growthPause = Duration.milliseconds(100)
   /// How long to wait for the answer to a proposal before repeating it.
-  static let proposalPatience = Duration.seconds(2)
+  static let proposalTimeout = Duration.seconds(2)
   /// How long to wait after a refusal before making another proposal.
-  static let proposalRest = Duration.milliseconds(500)
+  static let proposalBackoff = Duration.milliseconds(500)
 
   init(_ assignment: PartitionAssignment, own: InSyncSet.Member, log: LogEnds, highWatermark: Offset, at now: Instant) {
     epoch = assignment.leaderEpoch
@@ -116,7 +116,7 @@ public struct Leadership: Sendable {
   mutating func rest() { if waiting.isEmpty { waiting = [] } }
 
   /// True if the passage of time alone can change the state, because followers may fall behind or catch up.
-  var watchesTime: Bool { replicas.count > 1 || inSync.proposal != nil }
+  var needsTicks: Bool { replicas.count > 1 || inSync.proposal != nil }
 
   /// Takes over the requests waiting in an earlier leadership of this process. Their records are still in the log.
   mutating func takeOver(_ earlier: Leadership) {
@@ -207,7 +207,7 @@ public struct Leadership: Sendable {
   }
 
   /// Records that the replica at `position` was told to discard its log and start over.
-  mutating func tellToBeginAnew(_ position: ReplicaPosition) {
+  mutating func noteToldToStartOver(_ position: ReplicaPosition) {
     let (replica, end) = (position.replica, position.logEndOffset)
     let before = givenUp[replica.broker].flatMap { $0.epoch < replica.epoch ? nil : $0 }
     guard before.map({ $0.epoch == replica.epoch && $0.end < end }) ?? true else { return }
@@ -217,7 +217,7 @@ public struct Leadership: Sendable {
   /// The offset that a follower asking from `position` certainly holds. A question about a log that it was told to
   /// discard may arrive after the first one about its new log. Until the new log is longer, only reports sent while
   /// copying raise it.
-  func heldForSure(at position: ReplicaPosition) -> Offset {
+  func confirmedOffset(at position: ReplicaPosition) -> Offset {
     let (replica, held) = (position.replica, position.heldOffset)
     guard let old = givenUp[replica.broker], old.epoch == replica.epoch, position.logEndOffset <= old.end,
       let known = follower(on: replica.broker), known.epoch == replica.epoch
@@ -258,7 +258,7 @@ public struct Leadership: Sendable {
   }
 
   private func mayPropose(at now: Instant) -> Bool {
-    inSync.proposal == nil && (refusedAt.map { now - $0 > Self.proposalRest } ?? true)
+    inSync.proposal == nil && (refusedAt.map { now - $0 > Self.proposalBackoff } ?? true)
   }
 
   /// A follower that has not reported gets an epoch that no process has: it can stay in the set, but not join it.
@@ -273,7 +273,7 @@ public struct Leadership: Sendable {
 
   /// Repeats a proposal that has not been answered in time.
   mutating func repeatProposal(at now: Instant, into effects: inout [PartitionEffect]) {
-    guard let proposal = inSync.proposal, now - proposedAt > Self.proposalPatience else { return }
+    guard let proposal = inSync.proposal, now - proposedAt > Self.proposalTimeout else { return }
     proposedAt = now
     effects.append(.proposeInSyncSet(proposal))
   }
@@ -296,16 +296,23 @@ public struct Leadership: Sendable {
   /// True once all others in the in-sync set have cut their logs to agree with this one.
   public var isFollowedByAll: Bool { inSync.maximal.allSatisfy { $0 == own.broker || follower(on: $0) != nil } }
 
-  /// The smallest position in the maximal in-sync set; nil if the committed set has too few members or a member's
-  /// position is unknown.
+  /// The offset up to which all in-sync replicas hold the log.
   private func safeEnd(_ log: LogEnds, _ configuration: TopicConfiguration) -> Offset? {
+    inSyncMin(configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset, configuration) { $0.held }
+  }
+
+  /// The smallest of `ownOffset` and each follower's `offset` in the maximal in-sync set; nil if the committed set has too
+  /// few members or a member's position is unknown.
+  private func inSyncMin(_ ownOffset: Offset, _ configuration: TopicConfiguration, offset: (Follower) -> Offset)
+    -> Offset?
+  {
     guard inSync.committed.count >= insyncReplicasMin(configuration) else { return nil }
-    var safe = configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset
+    var least = ownOffset
     for replica in inSync.maximal where replica != own.broker {
       guard let follower = follower(on: replica) else { return nil }
-      safe = min(safe, follower.held)
+      least = min(least, offset(follower))
     }
-    return safe
+    return least
   }
 
   mutating func answerWritten(
@@ -338,7 +345,7 @@ public struct Leadership: Sendable {
       baseOffset: request.baseOffset, nextOffset: request.nextOffset, leaderEpoch: request.leaderEpoch,
       maxTimestamp: request.maxTimestamp, replicas: others + 1,
       replicasSynced: othersSynced + (log.syncedEndOffset >= request.nextOffset ? 1 : 0),
-      logStartOffset: log.logStartOffset, isRepeated: request.isRepeated)
+      logStartOffset: log.logStartOffset, isDuplicate: request.isDuplicate)
   }
 
   // MARK: What is deleted
@@ -347,11 +354,8 @@ public struct Leadership: Sendable {
   mutating func answerDeletions(
     _ log: LogEnds, _ configuration: TopicConfiguration, into effects: inout [PartitionEffect]
   ) {
-    guard !deletions.isEmpty, inSync.committed.count >= insyncReplicasMin(configuration) else { return }
-    var gone = log.settledStartOffset
-    for replica in inSync.maximal where replica != own.broker {
-      guard let follower = follower(on: replica) else { return }
-      gone = min(gone, follower.logStart)
+    guard !deletions.isEmpty, let gone = inSyncMin(log.settledStartOffset, configuration, offset: \.logStart) else {
+      return
     }
     for deletion in deletions where deletion.before <= gone {
       effects.append(.recordsDeleted(deletion.request, logStartOffset: gone))

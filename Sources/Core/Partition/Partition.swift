@@ -90,10 +90,10 @@ public struct Partition: Sendable {
     case .produceReceived(let request): produce(request, at: moment, into: &effects)
     case .produceTimedOut(let requests): giveUp(requests, unknownOutcome("the request timed out"), &effects)
     case .logAdvanced(let ends): logAdvanced(ends, into: &effects)
-    case .appendsGivenUp(let refusal, let ends): appendsGivenUp(refusal, ends, moment, into: &effects)
+    case .appendsDiscarded(let refusal, let ends): appendsDiscarded(refusal, ends, moment, into: &effects)
     case .deletionReceived(let request, let offset): delete(request, before: offset, moment, into: &effects)
-    case .logCut(let ends): logCut(ends, moment, into: &effects)
-    case .cutPutOff(let ends): cutPutOff(ends, moment, into: &effects)
+    case .logTruncated(let ends): logTruncated(ends, moment, into: &effects)
+    case .truncationDeferred(let ends): truncationDeferred(ends, moment, into: &effects)
     case .logFailed(let refusal): logFailed(refusal, into: &effects)
     case .followerAsked(let position): followerAsked(position, moment, into: &effects)
     case .followerHolds(let replica, let epoch, let held, let start):
@@ -114,10 +114,10 @@ public struct Partition: Sendable {
   }
 
   /// True if the passage of time alone can have an effect. Otherwise `timeElapsed` changes nothing.
-  public var watchesTime: Bool {
+  public var needsTicks: Bool {
     if hasUnsettledStart { return true }
     return switch role {
-    case .leader(let leadership): leadership.watchesTime
+    case .leader(let leadership): leadership.needsTicks
     case .follower(let following): if case .asking = following.stage { true } else { false }
     case .leaderless, .failed: false
     }
@@ -155,7 +155,7 @@ public struct Partition: Sendable {
     if let known = partitionEpoch, assignment.partitionEpoch < known { return }
     partitionEpoch = assignment.partitionEpoch
     own = InSyncSet.Member(broker: broker, epoch: epoch)
-    if let contradiction = epochFromNowhere(moment.history.epochs, assignment.leaderEpoch) {
+    if let contradiction = futureEpochRefusal(moment.history.epochs, assignment.leaderEpoch) {
       return logContradicted(contradiction, into: &effects)
     }
     var earlier: Leadership?
@@ -285,7 +285,7 @@ public struct Partition: Sendable {
     return leadership
   }
 
-  private mutating func appendsGivenUp(
+  private mutating func appendsDiscarded(
     _ refusal: Refusal, _ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
     log = ends
@@ -328,7 +328,7 @@ public struct Partition: Sendable {
 
   /// The refusal for a log that contains a later leader epoch than the current one, which no leader can have written.
   /// The checksum of a batch does not cover its epoch.
-  func epochFromNowhere(_ epochs: LeaderEpochHistory, _ present: LeaderEpoch) -> Refusal? {
+  func futureEpochRefusal(_ epochs: LeaderEpochHistory, _ present: LeaderEpoch) -> Refusal? {
     guard let latest = epochs.latest, latest > present else { return nil }
     return Refusal(
       .dataCorrupt, "the log of \(name) has records of leader epoch \(latest), but \(present) is the newest")

@@ -58,7 +58,7 @@ public struct ProduceBatches: Hashable, Sendable {
   /// Identifies the request.
   public var request: RequestID
   /// The batches' headers, in order; at least one.
-  public var batches: Handful<RecordBatchHeader>
+  public var batches: SmallArray<RecordBatchHeader>
   /// When to acknowledge.
   public var acks: Acks
   /// The leader epoch that the caller expects, if any.
@@ -69,7 +69,7 @@ public struct ProduceBatches: Hashable, Sendable {
 
   /// Creates a request to append `batches`.
   public init(
-    request: RequestID, batches: Handful<RecordBatchHeader>, acks: Acks, leaderEpoch: LeaderEpoch? = nil,
+    request: RequestID, batches: SmallArray<RecordBatchHeader>, acks: Acks, leaderEpoch: LeaderEpoch? = nil,
     writerEpoch: Int64? = nil
   ) {
     self.request = request
@@ -97,11 +97,11 @@ public enum PartitionEvent: Hashable, Sendable {
   /// A caller wants the records before an offset deleted; nil means everything acknowledged.
   case deletionReceived(RequestID, before: Offset?)
   /// The log has discarded appends beyond its new end, for this reason, and remains usable.
-  case appendsGivenUp(Refusal, LogEnds)
+  case appendsDiscarded(Refusal, LogEnds)
   /// The log has been truncated as requested and now has these ends.
-  case logCut(LogEnds)
+  case logTruncated(LogEnds)
   /// The requested truncation failed because the disk is full; the log still has these ends.
-  case cutPutOff(LogEnds)
+  case truncationDeferred(LogEnds)
   /// The log can no longer be written.
   case logFailed(Refusal)
   /// A follower reports its position and asks whether the logs agree.
@@ -175,7 +175,7 @@ public struct ReplicaBatches: Hashable, Sendable {
   /// The offset in the leader's log at which the batches start, even if there are none.
   public var baseOffset: Offset
   /// The batches' headers, in order, as stored in the leader's log. May be empty.
-  public var batches: Handful<RecordBatchHeader>
+  public var batches: SmallArray<RecordBatchHeader>
   /// The leader's high watermark.
   public var highWatermark: Offset
   /// The start of the leader's log.
@@ -183,7 +183,7 @@ public struct ReplicaBatches: Hashable, Sendable {
 
   /// Creates a delivery.
   public init(
-    request: RequestID, leaderEpoch: LeaderEpoch, baseOffset: Offset, batches: Handful<RecordBatchHeader>,
+    request: RequestID, leaderEpoch: LeaderEpoch, baseOffset: Offset, batches: SmallArray<RecordBatchHeader>,
     highWatermark: Offset, logStartOffset: Offset
   ) {
     self.request = request
@@ -218,7 +218,7 @@ public enum PartitionEffect: Hashable, Sendable {
   /// Sync everything that has been appended.
   case syncLog
   /// Truncate the log to this offset, or to the start of the batch that contains it.
-  case cutLog(to: Offset)
+  case truncateLog(to: Offset)
   /// Empty the log and restart it at this offset, with these earlier producers.
   case emptyLog(beginAt: Offset, producers: ProducerStates = ProducerStates())
   /// Delete the records before this offset; `logAdvanced` reports when that is durable.
@@ -262,5 +262,5 @@ public struct ProduceAcknowledgement: Hashable, Sendable {
   /// The first readable offset.
   public let logStartOffset: Offset
   /// True if all the records were already in the log from an earlier attempt.
-  public let isRepeated: Bool
+  public let isDuplicate: Bool
 }

@@ -10,7 +10,7 @@ extension Partition {
   mutating func produce(
     _ request: ProduceBatches, at moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    if let present = leaderEpoch, let contradiction = epochFromNowhere(moment.history.epochs, present) {
+    if let present = leaderEpoch, let contradiction = futureEpochRefusal(moment.history.epochs, present) {
       // Nothing can be appended to such a log.
       logContradicted(contradiction, into: &effects)
     }
@@ -23,7 +23,7 @@ extension Partition {
     do throws(Refusal) {
       try check(request, leadership, at: moment.timestamp)
       places = try append(request, leadership.epoch, moment, into: &effects)
-      if request.acks == .all, !places.isRepeated, let refusal = tooFewReplicas(leadership) {
+      if request.acks == .all, !places.isDuplicate, let refusal = tooFewReplicas(leadership) {
         throw places.isNew ? refusal : unknownOutcome("some of them are, and \(refusal.message)")
       }
     } catch {
@@ -31,16 +31,16 @@ extension Partition {
       log.logEndOffset = end
       role = .leader(leadership)
       effects.removeSubrange(effectsBefore...)
-      effects.append(.refuse(request.request, passing(error, request, leadership)))
+      effects.append(.refuse(request.request, refusalToReport(error, request, leadership)))
       return
     }
-    if !places.isRepeated { leadership.logGrows(beyond: end, at: moment.instant) }
-    let epoch = (places.isRepeated ? moment.history.epochs.epoch(at: places.nextOffset - 1) : nil) ?? leadership.epoch
+    if !places.isDuplicate { leadership.logGrows(beyond: end, at: moment.instant) }
+    let epoch = (places.isDuplicate ? moment.history.epochs.epoch(at: places.nextOffset - 1) : nil) ?? leadership.epoch
     if request.acks == .none {
       let acknowledgement = ProduceAcknowledgement(
         baseOffset: places.baseOffset, nextOffset: places.nextOffset, leaderEpoch: epoch,
         maxTimestamp: places.maxTimestamp, replicas: 0, replicasSynced: 0, logStartOffset: log.logStartOffset,
-        isRepeated: places.isRepeated)
+        isDuplicate: places.isDuplicate)
       role = .leader(leadership)
       effects.append(.acknowledge(request.request, acknowledgement))
       return
@@ -48,21 +48,21 @@ extension Partition {
     leadership.wait(
       Leadership.Waiting(
         request: request.request, acks: request.acks, baseOffset: places.baseOffset, nextOffset: places.nextOffset,
-        leaderEpoch: epoch, maxTimestamp: places.maxTimestamp, isRepeated: places.isRepeated,
+        leaderEpoch: epoch, maxTimestamp: places.maxTimestamp, isDuplicate: places.isDuplicate,
         refusal: places.isForgotten
           ? Refusal(
             .duplicateSequence,
             "\(name) already has records with these numbers, but not in this exact batch as far as it "
               + "remembers") : nil))
     // Records that are already in the log may already be safe enough.
-    if places.isRepeated { leadership.answerWritten(log, configuration: configuration, into: &effects) }
+    if places.isDuplicate { leadership.answerWritten(log, configuration: configuration, into: &effects) }
     role = .leader(consume leadership)
-    if places.isRepeated { advanceWatermark(into: &effects) }
+    if places.isDuplicate { advanceWatermark(into: &effects) }
   }
 
   /// The refusal to report. Records missing before this request may themselves have been refused for lack of replicas,
   /// which is temporary, so that reason takes precedence.
-  private func passing(_ refusal: Refusal, _ request: ProduceBatches, _ leadership: Leadership) -> Refusal {
+  private func refusalToReport(_ refusal: Refusal, _ request: ProduceBatches, _ leadership: Leadership) -> Refusal {
     guard request.acks == .all, [.outOfOrderSequence, .unknownProducerID].contains(refusal.reason) else {
       return refusal
     }
@@ -76,7 +76,7 @@ extension Partition {
     private(set) var nextOffset = Offset.zero
     private(set) var maxTimestamp = Timestamp(.min)
     /// True if all batches were already in the log.
-    private(set) var isRepeated = true
+    private(set) var isDuplicate = true
     /// True if none of them was.
     private(set) var isNew = true
     /// True if no batch's position is known.
@@ -91,7 +91,7 @@ extension Partition {
       lastEnd = next
       nextOffset = max(nextOffset, next)
       self.maxTimestamp = max(self.maxTimestamp, maxTimestamp)
-      if isNew { isRepeated = false } else { self.isNew = false }
+      if isNew { isDuplicate = false } else { self.isNew = false }
       if base != nil { isForgotten = false }
     }
   }

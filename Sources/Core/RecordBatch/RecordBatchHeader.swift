@@ -17,7 +17,7 @@ public struct ProducerStamp: Hashable, Sendable {
   }
 
   /// The stamp of the next batch, if this one has `recordsCount` records.
-  public func behind(_ recordsCount: Int32) -> ProducerStamp {
+  public func advanced(by recordsCount: Int32) -> ProducerStamp {
     ProducerStamp(id: id, epoch: epoch, baseSequence: (baseSequence &+ recordsCount) & Int32.max)
   }
 }

@@ -5,7 +5,7 @@ public import SegmentedLog
 /// A log that has been opened.
 public protocol ReplicaLog {
   /// How far it reaches.
-  var reach: LogReach { get }
+  var reach: OffsetAndEpoch { get }
 }
 
 /// A replica found on disk when the broker started, whether it could be opened or not.
@@ -24,16 +24,16 @@ public struct FoundReplica<Log: ReplicaLog> {
     self.outcome = outcome
   }
 
-  var reach: LogReach? { try? outcome.get().reach }
+  var reach: OffsetAndEpoch? { try? outcome.get().reach }
 
   /// How far the logs reach, for replicas that may have lost their last records. Of several copies, the most complete
   /// one counts. One that can only be opened later counts as empty.
-  public static func reaches(among found: some Sequence<FoundReplica>) -> [TopicPartition: LogReach] {
-    let reaches = found.compactMap { replica -> (TopicPartition, LogReach)? in
-      if case .failure(let failure) = replica.outcome, !failure.isPassing { return nil }
+  public static func reaches(among found: some Sequence<FoundReplica>) -> [TopicPartition: OffsetAndEpoch] {
+    let reaches = found.compactMap { replica -> (TopicPartition, OffsetAndEpoch)? in
+      if case .failure(let failure) = replica.outcome, !failure.isTransient { return nil }
       // Even an empty log may lead, if no other one has more.
       let reach = replica.reach ?? .nothing
-      return (replica.place, LogReach(lastEpoch: reach.lastEpoch ?? .zero, endOffset: reach.endOffset))
+      return (replica.place, OffsetAndEpoch(lastEpoch: reach.lastEpoch ?? .zero, endOffset: reach.endOffset))
     }
     return Dictionary(reaches, uniquingKeysWith: max)
   }

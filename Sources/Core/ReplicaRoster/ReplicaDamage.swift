@@ -11,7 +11,8 @@ public struct ReplicaDamage: Sendable {
 
   /// Creates the damage of a log that is usable up to `end`. `leaderEpoch` is the latest one known when it was found, and
   /// `registration` that of the process; nil before the first one.
-  public init(_ refusal: Refusal, end: LogReach = .nothing, leaderEpoch: LeaderEpoch, registration: BrokerEpoch?) {
+  public init(_ refusal: Refusal, end: OffsetAndEpoch = .nothing, leaderEpoch: LeaderEpoch, registration: BrokerEpoch?)
+  {
     self.refusal = refusal
     found = FoundDamage(end: end, leaderEpoch: leaderEpoch)
     self.registration = registration

@@ -34,11 +34,11 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   public var count: Int { entries.count }
 
   /// Handles an event, and returns what to do.
-  public mutating func handle(_ event: Event, _ disks: any DiskKnowledge) -> [Effect] {
+  public mutating func handle(_ event: Event, _ disks: any DiskInventory) -> [Effect] {
     switch event {
     case .registered(let epoch): registered(epoch, disks)
     case .metadataChanged(let image): follow(image, disks)
-    case .damageNoted(let place): if canBeginAnew(place, disks) { mend(place) }
+    case .damageNoted(let place): if canRecreate(place, disks) { mend(place) }
     case .opened(let place, let outcome): opened(place, outcome, disks)
     case .quarantined(let place, let outcome): quarantined(place, outcome, disks)
     case .removed(let place, let folder): removed(place, from: folder, disks)
@@ -53,14 +53,14 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   /// The metadata that the replicas follow; nil until there is some for the current registration.
   private var applied: MetadataImage? { told?.registration == registration ? told?.image : nil }
 
-  private mutating func registered(_ epoch: BrokerEpoch, _ disks: any DiskKnowledge) {
+  private mutating func registered(_ epoch: BrokerEpoch, _ disks: any DiskInventory) {
     guard registration != epoch else { return }
     registration = epoch
     effects.append(.resignAll)
     follow(latest, disks)
   }
 
-  private mutating func follow(_ image: MetadataImage, _ disks: any DiskKnowledge) {
+  private mutating func follow(_ image: MetadataImage, _ disks: any DiskInventory) {
     // Another process may have taken this broker's ID. Then no new registration succeeds.
     if isSuperseded(in: image), !isSuperseded(in: latest) { effects.append(.resignAll) }
     latest = image
@@ -100,7 +100,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
 
   // MARK: Replicas come
 
-  private mutating func assign(_ place: TopicPartition, _ disks: any DiskKnowledge) {
+  private mutating func assign(_ place: TopicPartition, _ disks: any DiskInventory) {
     guard let assignment = assignment(of: place) else { return }
     guard let entry = entries[place] else { return add(assignment, disks) }
     if entry.stage == .failed, !assignment.belongs(in: entry.folder), !assignment.state.isInDoubt {
@@ -108,7 +108,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
       effects.append(.forgetDamage(place))
       return add(assignment, disks)
     }
-    if canBeginAnew(place, disks) { return mend(place) }
+    if canRecreate(place, disks) { return mend(place) }
     guard entry.stage == .serving else { return }
     noteIfMisplaced(assignment, in: entry.folder)
     effects.append(.update(assignment))
@@ -122,18 +122,18 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     effects.append(.noteMisplaced(assignment, Refusal(.dataCorrupt, finding)))
   }
 
-  private mutating func add(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) {
+  private mutating func add(_ assignment: ReplicaAssignment, _ disks: any DiskInventory) {
     let place = assignment.place
     let copies = unplaced.take(place)
     let used = choose(among: copies, assignment, disks)
     // A copy in another folder was replaced while that folder was missing.
-    for copy in copies where copy.folder != used?.folder { effects.append(.putAside(place, folder: copy.folder)) }
+    for copy in copies where copy.folder != used?.folder { effects.append(.setAside(place, folder: copy.folder)) }
     guard let used else { return create(assignment, disks) }
     entries[place] = Entry(stage: .opening, folder: used.folder)
     opened(place, used.outcome, disks)
   }
 
-  private mutating func create(_ assignment: ReplicaAssignment, _ disks: any DiskKnowledge) {
+  private mutating func create(_ assignment: ReplicaAssignment, _ disks: any DiskInventory) {
     let place = assignment.place
     guard let folder = assignment.folder ?? folders.first else { return }
     entries[place] = Entry(stage: .failed, folder: folder)
@@ -150,14 +150,14 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   }
 
   /// True if a log is missing that the folder has held, and others count on it.
-  private func isMissing(_ assignment: ReplicaAssignment, from folder: UUID128, _ disks: any DiskKnowledge) -> Bool {
+  private func isMissing(_ assignment: ReplicaAssignment, from folder: UUID128, _ disks: any DiskInventory) -> Bool {
     disks.hasHeld(assignment.place, in: folder) && assignment.state.members.contains(id)
       && assignment.state.replicas.count > 1
   }
 
   /// The copy that holds the acknowledged records, if any does.
   private func choose(
-    among copies: [FoundReplica<Log>], _ assignment: ReplicaAssignment, _ disks: any DiskKnowledge
+    among copies: [FoundReplica<Log>], _ assignment: ReplicaAssignment, _ disks: any DiskInventory
   ) -> FoundReplica<Log>? {
     // Metadata from a backup may name a disk that the replica has left since. A copy that cannot be read may have most.
     if assignment.state.isInDoubt {
@@ -173,7 +173,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     effects.append(.open(assignment, folder: folder))
   }
 
-  private mutating func opened(_ place: TopicPartition, _ outcome: Result<Log, LogFailure>, _ disks: any DiskKnowledge)
+  private mutating func opened(_ place: TopicPartition, _ outcome: Result<Log, LogFailure>, _ disks: any DiskInventory)
   {
     guard let entry = entries[place] else { return }
     guard entry.stage != .deleting, let assignment = assignment(of: place) else { return delete(place, entry.folder) }
@@ -188,7 +188,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
       let damage = ReplicaDamage(
         failure.refusal("partition \(place)"), leaderEpoch: assignment.state.leaderEpoch, registration: registration)
       effects.append(.noteDamage(place, damage))
-      if canBeginAnew(place, disks) { mend(place) }
+      if canRecreate(place, disks) { mend(place) }
     }
   }
 
@@ -196,22 +196,23 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     entries[place]?.stage = .failed
     effects.append(.refuse(place, failure.refusal("partition \(place)")))
     effects.append(.reportFailure(place, folder: folder, failure))
-    if failure.isPassing { effects.append(.retry(place, after: .seconds(5))) }
+    if failure.isTransient { effects.append(.retry(place, after: .seconds(5))) }
   }
 
-  private mutating func retry(_ place: TopicPartition, _ disks: any DiskKnowledge) {
+  private mutating func retry(_ place: TopicPartition, _ disks: any DiskInventory) {
     guard let entry = entries[place], entry.stage == .failed, folders.contains(entry.folder),
       let assignment = assignment(of: place)
     else { return }
-    if canBeginAnew(place, disks) { mend(place) } else { open(assignment, in: entry.folder) }
+    if canRecreate(place, disks) { mend(place) } else { open(assignment, in: entry.folder) }
   }
 
   // MARK: Replicas are mended
 
   /// True if the replica is damaged and nobody counts on its old contents any more: it is neither in sync nor eligible
   /// to lead, and that was decided in a later leader epoch or under a later registration than the damage.
-  private func canBeginAnew(_ place: TopicPartition, _ disks: any DiskKnowledge) -> Bool {
-    guard let damage = disks.damage(of: place), entries[place]?.isAtRest == true, let state = applied?.partition(place)
+  private func canRecreate(_ place: TopicPartition, _ disks: any DiskInventory) -> Bool {
+    guard let damage = disks.damage(of: place), entries[place]?.isQuiescent == true,
+      let state = applied?.partition(place)
     else { return false }
     return state.leader != nil && state.leader != id && !state.members.contains(id)
       && (state.leaderEpoch > damage.found.leaderEpoch || damage.registration != registration)
@@ -225,7 +226,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   }
 
   private mutating func quarantined(
-    _ place: TopicPartition, _ outcome: Result<Void, LogFailure>, _ disks: any DiskKnowledge
+    _ place: TopicPartition, _ outcome: Result<Void, LogFailure>, _ disks: any DiskInventory
   ) {
     guard let entry = entries[place] else { return }
     guard entry.stage != .deleting, let assignment = assignment(of: place) else { return delete(place, entry.folder) }
@@ -235,7 +236,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
       open(assignment, in: folders.first { $0 == assignment.folder } ?? entry.folder)
     case .failure(let failure):
       fail(place, in: entry.folder, failure)
-      if !failure.isPassing, !assignment.belongs(in: entry.folder) { assign(place, disks) }
+      if !failure.isTransient, !assignment.belongs(in: entry.folder) { assign(place, disks) }
     }
   }
 
@@ -246,12 +247,12 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   private mutating func discard(_ place: TopicPartition) {
     if let entry = entries[place] {
       entries[place]?.stage = .deleting
-      if entry.isAtRest { delete(place, entry.folder) }
+      if entry.isQuiescent { delete(place, entry.folder) }
     }
     for copy in unplaced.take(place) {
       entries[place] = Entry(stage: .deleting, folder: copy.folder)
       clearing[place, default: []].insert(copy.folder)
-      effects.append(.putAside(place, folder: copy.folder))
+      effects.append(.setAside(place, folder: copy.folder))
     }
   }
 
@@ -260,7 +261,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   }
 
   /// The replica may have been assigned to this broker again in the meantime.
-  private mutating func removed(_ place: TopicPartition, from folder: UUID128, _ disks: any DiskKnowledge) {
+  private mutating func removed(_ place: TopicPartition, from folder: UUID128, _ disks: any DiskInventory) {
     clearing[place]?.remove(folder)
     guard clearing[place]?.isEmpty ?? (entries[place] == Entry(stage: .deleting, folder: folder)) else { return }
     (entries[place], clearing[place]) = (nil, nil)
@@ -288,5 +289,5 @@ private struct Entry: Equatable {
   let folder: UUID128
 
   /// True if no outcome of an effect is awaited.
-  var isAtRest: Bool { stage == .serving || stage == .failed }
+  var isQuiescent: Bool { stage == .serving || stage == .failed }
 }

@@ -3,7 +3,7 @@ public import Model
 public import SegmentedLog
 
 /// What a broker knows about its disks without reading them.
-public protocol DiskKnowledge {
+public protocol DiskInventory {
   /// The damage that has been noted for a replica; nil if there is none.
   func damage(of place: TopicPartition) -> ReplicaDamage?
   /// True if the replica's log has been created in the folder, and not been deleted or put aside since.
@@ -23,7 +23,7 @@ extension ReplicaRoster {
     case opened(TopicPartition, Result<Log, LogFailure>)
     /// The outcome of `Effect.quarantine`.
     case quarantined(TopicPartition, Result<Void, LogFailure>)
-    /// `Effect.delete` or `Effect.putAside` has ended, with or without success.
+    /// `Effect.delete` or `Effect.setAside` has ended, with or without success.
     case removed(TopicPartition, folder: UUID128)
     /// The time of `Effect.retry` has passed.
     case retryDue(TopicPartition)
@@ -58,7 +58,7 @@ extension ReplicaRoster {
     /// Close a damaged log, and put it aside for good.
     case quarantine(TopicPartition, folder: UUID128)
     /// Put aside a log that has not been used since the start, until the next start.
-    case putAside(TopicPartition, folder: UUID128)
+    case setAside(TopicPartition, folder: UUID128)
     /// Close a log and delete it. `next` is its partition without it; nil if the topic is gone.
     case delete(TopicPartition, folder: UUID128, next: PartitionState?)
   }

@@ -4,7 +4,7 @@ internal import RecordBatch
 /// The file with a log's newest leader epochs. Every batch on disk agrees with it, because it is durable before the first
 /// batch of an epoch is written.
 ///
-/// Replicas are compared by their epochs, which a batch's checksum does not cover. Without this file, a flipped bit behind the
+/// Replicas are compared by their epochs, which a batch's checksum does not cover. Without this file, a flipped bit after the
 /// checkpoint could make a batch that was never replicated pass for the one that has replaced it.
 ///
 /// Only its first sector counts. That is overwritten in place, which is much cheaper than a checkpoint when thousands of
@@ -48,8 +48,8 @@ enum EpochFile {
     return try storage.bytes(.epochs, at: 0, count: min(size, byteCount))
   }
 
-  /// The epochs of the batches behind the checkpoint of `manifest`, as far as they are known.
-  static func epochs(behind manifest: Manifest, on storage: some LogStorage) throws(LogFailure) -> LeaderEpochHistory {
+  /// The epochs of the batches after the checkpoint of `manifest`, as far as they are known.
+  static func epochs(after manifest: Manifest, on storage: some LogStorage) throws(LogFailure) -> LeaderEpochHistory {
     var epochs = LeaderEpochHistory()
     guard manifest.keepsEpochFile else { return epochs }
     if let bytes = try bytes(on: storage) { return decode(bytes) ?? epochs }
@@ -81,7 +81,7 @@ extension SegmentedLog {
   var needsEpochFile: Bool { epochFile != .unkept && epochs.epoch(at: writtenEnd.offset - 1) ?? .zero > .zero }
 
   mutating func writeEpochFile(into effects: inout [LogEffect]) {
-    cutRemains(into: &effects)
+    truncateStaleTail(into: &effects)
     epochFile = .current
     effects.append(.writeEpochs(bytes: EpochFile.encode(epochs)))
   }

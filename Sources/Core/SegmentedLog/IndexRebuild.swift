@@ -37,7 +37,7 @@ public struct IndexRebuild: Hashable, Sendable {
           segment: segment.id, offsets: offsets.bytes, times: times.bytes, checksums: checksums, version: version)
       case .invalid(let finding): throw .damaged(at: place, finding)
       case .batch(let header):
-        guard try scanner.isChecksumRight(header, at: place.position) else {
+        guard try scanner.isChecksumValid(header, at: place.position) else {
           throw .wrongChecksum(at: place)
         }
         builder.add(

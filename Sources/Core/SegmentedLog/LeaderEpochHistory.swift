@@ -42,7 +42,7 @@ public struct LeaderEpochHistory: Hashable, Sendable {
       entries.append(Entry(epoch: epoch, startOffset: offset))
       return
     }
-    precondition(epoch >= last.epoch, "a batch of leader epoch \(epoch) behind one of \(last.epoch)")
+    precondition(epoch >= last.epoch, "a batch of leader epoch \(epoch) after one of \(last.epoch)")
     if epoch > last.epoch { entries.append(Entry(epoch: epoch, startOffset: offset)) }
   }
 

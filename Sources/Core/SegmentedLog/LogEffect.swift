@@ -50,7 +50,7 @@ public enum LogEffect: Hashable, Sendable {
   /// Completes as `removed`.
   case removeSegments([SegmentID])
   /// Release the disk space reserved for emergencies, until the manifest and the removal that follow are done.
-  case giveReserve
+  case releaseReserve
 }
 
 /// A manifest being written, and what is guaranteed once it is on disk.

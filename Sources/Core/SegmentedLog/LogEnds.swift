@@ -48,7 +48,7 @@ public enum SyncDemand: Hashable, Sendable {
 extension SegmentedLog {
   /// The log's current boundaries.
   public var ends: LogEnds {
-    let isThere = unwrittenCut?.isRestart != true
+    let isThere = pendingTruncation?.isRestart != true
     return LogEnds(
       logStartOffset: logStartOffset,
       settledStartOffset: isThere ? min(checkpoint.logStartOffset, logStartOffset) : .zero,

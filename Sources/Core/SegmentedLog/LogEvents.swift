@@ -5,7 +5,7 @@ extension SegmentedLog {
   public mutating func handle(_ event: LogEvent, generation: UInt32, into effects: inout [LogEffect]) {
     guard generation == self.generation else {
       // A failed sync counts even from before a cut: the next one would succeed without restoring the lost data.
-      if case .failed(let failure) = event, !failure.isPassing { effectFailed(failure, into: &effects) }
+      if case .failed(let failure) = event, !failure.isTransient { effectFailed(failure, into: &effects) }
       return
     }
     switch event {
@@ -19,12 +19,12 @@ extension SegmentedLog {
       // The checkpoint may be at the start of a new segment, and a later cut must not go back before it.
       if checkpoint.end.offset >= writtenEnd.offset { writtenEnd = checkpoint.end }
       if checkpoint.end.offset >= syncedEnd.offset { syncedEnd = checkpoint.end }
-      unwrittenCut = nil
+      pendingTruncation = nil
       if case .stalled = state { state = .open }
     case .removed(let segments):
       let gone = Set(segments)
       unremoved = unremoved.filter { !gone.contains($0) }
-      if unremoved.isEmpty { isRemovalPutOff = false }
+      if unremoved.isEmpty { isRemovalDeferred = false }
     case .failed(let failure):
       effectFailed(failure, into: &effects)
     }
@@ -33,49 +33,49 @@ extension SegmentedLog {
   /// Handles a failed effect. A temporary failure, such as a full disk, loses only what was not written. After any
   /// other, the contents of the disk are unknown, so the log fails for good.
   private mutating func effectFailed(_ failure: LogFailure, into effects: inout [LogEffect]) {
-    guard state.isLasting else { return }
-    guard failure.isPassing else {
+    guard state.isUsable else { return }
+    guard failure.isTransient else {
       state = .failed(failure)
       return
     }
-    isRemovalPutOff = !unremoved.isEmpty
+    isRemovalDeferred = !unremoved.isEmpty
     if let first = segments.first, first.base > writtenEnd.segment.base {
       // Everything written has been deleted, but the manifest does not say so yet. The log restarts at its first
       // remaining segment. That replaces an unwritten cut, whose segment is gone.
       let place = LogPosition(offset: first.base, segment: first.id, position: 0)
-      unwrittenCut = UnwrittenCut(
-        point: CutPoint(place: place, newest: nil, offsetIndexBytes: 0, timeIndexBytes: 0), isNewSegment: true,
-        isRestart: unwrittenCut?.isRestart ?? false)
+      pendingTruncation = PendingTruncation(
+        point: TruncationPoint(place: place, newest: nil, offsetIndexBytes: 0, timeIndexBytes: 0), isNewSegment: true,
+        isRestart: pendingTruncation?.isRestart ?? false)
     }
-    if let unwrittenCut {
-      dropSegments(behind: unwrittenCut.point)
-      cut(to: unwrittenCut.point)
+    if let pendingTruncation {
+      dropSegments(after: pendingTruncation.point)
+      cut(to: pendingTruncation.point)
       state = .stalled(failure)
       return
     }
     // Discard index entries since the last checkpoint, as it is unknown which of them were written.
     let newest = segments.last { $0.id == writtenEnd.segment }?.newest
     cut(
-      to: CutPoint(
+      to: TruncationPoint(
         place: writtenEnd, newest: newest, offsetIndexBytes: checkpoint.offsetIndexBytes,
         timeIndexBytes: checkpoint.timeIndexBytes))
     appendCuts(into: &effects)
   }
 
   /// True if `mend` has something to retry, now or after another failure.
-  public var wantsMending: Bool { if case .stalled = state { true } else { isRemovalPutOff } }
+  public var needsRepair: Bool { if case .stalled = state { true } else { isRemovalDeferred } }
 
   /// Retries what a full disk prevented: recording where the log was cut, and removing old segments.
   public mutating func mend(into effects: inout [LogEffect]) {
-    removeWhatWasPutOff(into: &effects)
-    guard case .stalled = state, let unwrittenCut else { return }
+    retryDeferredRemoval(into: &effects)
+    guard case .stalled = state, let pendingTruncation else { return }
     // Even if the cut frees nothing: until it is written, the log cannot delete anything.
-    effects.append(.giveReserve)
-    writeCut(unwrittenCut, into: &effects)
+    effects.append(.releaseReserve)
+    writeCut(pendingTruncation, into: &effects)
   }
 
   /// Records the log's new end in the manifest, and only then truncates the files.
-  mutating func writeCut(_ cut: UnwrittenCut, into effects: inout [LogEffect]) {
+  mutating func writeCut(_ cut: PendingTruncation, into effects: inout [LogEffect]) {
     if cut.isNewSegment {
       effects.append(.createSegment(cut.point.place.segment))
     } else {
@@ -87,16 +87,16 @@ extension SegmentedLog {
 
   /// Notes the segments that a cut at `point` takes away. The manifest on disk still names them, so their files stay until
   /// it has been replaced.
-  mutating func dropSegments(behind point: CutPoint) {
+  mutating func dropSegments(after point: TruncationPoint) {
     unremoved += segments.filter { $0.base > point.place.segment.base }.map(\.id)
   }
 
   /// Discards everything from `point` on. The outcomes of effects requested earlier no longer count.
-  mutating func cut(to point: CutPoint) {
+  mutating func cut(to point: TruncationPoint) {
     generation += 1
     layout += 1
     // The cut truncates the files as well.
-    mayHaveRemains = false
+    mayHaveStaleTail = false
     cleaned.truncate(to: point.place.offset)
     segments.removeAll { $0.base > point.place.segment.base }
     end = point.place
@@ -121,9 +121,9 @@ extension SegmentedLog {
 
   /// Truncates possible leftovers beyond the log's end, before anything is written there. Otherwise a power failure
   /// could bring them back after newer synced data, or after the recorded end of a closed segment.
-  mutating func cutRemains(into effects: inout [LogEffect]) {
-    guard mayHaveRemains else { return }
-    mayHaveRemains = false
+  mutating func truncateStaleTail(into effects: inout [LogEffect]) {
+    guard mayHaveStaleTail else { return }
+    mayHaveStaleTail = false
     effects.append(.truncate(.records(end.segment), sizeInBytes: end.position))
   }
 
@@ -136,8 +136,8 @@ extension SegmentedLog {
 }
 
 /// A cut that the manifest on disk does not include yet.
-struct UnwrittenCut: Hashable, Sendable {
-  let point: CutPoint
+struct PendingTruncation: Hashable, Sendable {
+  let point: TruncationPoint
   /// True if the log restarts in a segment that does not exist yet.
   let isNewSegment: Bool
   /// True if nothing of the old log remains. Until the manifest is replaced, opening the folder finds the old log.
@@ -145,7 +145,7 @@ struct UnwrittenCut: Hashable, Sendable {
 }
 
 /// The point at which a log is truncated: a batch boundary, with the remaining state of the segment's indexes.
-public struct CutPoint: Hashable, Sendable {
+public struct TruncationPoint: Hashable, Sendable {
   /// The new end of the log.
   public let place: LogPosition
   /// The newest record before it in the segment.

@@ -28,7 +28,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
     switch self {
     case .damaged(let file, let position, let finding): "\(file) is damaged at byte \(position): \(finding)"
     case .undecodable(let offset, let finding):
-      "the batch at offset \(offset) cannot be decoded (\(finding)): ask for batches, or go on behind it"
+      "the batch at offset \(offset) cannot be decoded (\(finding)): ask for batches, or go on after it"
     case .unsupportedVersion(let file, let version):
       "\(file) has format version \(version), which this program does not know: a newer one wrote it"
     case .wrongFolder(let finding): finding
@@ -56,7 +56,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   }
 
   /// True if the failure is temporary: the data on disk is intact, and the log remains usable.
-  public var isPassing: Bool {
+  public var isTransient: Bool {
     switch self {
     case .diskFull, .outOfDescriptors, .overloaded, .deleted, .undecodable: true
     case .damaged, .unsupportedVersion, .wrongFolder, .disk, .closed: false
@@ -65,7 +65,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// The last generation whose effects must be skipped after an effect of `generation` failed like this. Later effects
   /// of that generation depend on the failed one; after a permanent failure, every generation is skipped.
-  public func refusedGeneration(of generation: UInt32) -> UInt32 { isPassing ? generation : .max }
+  public func refusedGeneration(of generation: UInt32) -> UInt32 { isTransient ? generation : .max }
 
   /// The refusal to send to a caller; `place` names the partition and broker.
   public func refusal(_ place: String) -> Refusal { Refusal(reason, "\(place): \(self)") }

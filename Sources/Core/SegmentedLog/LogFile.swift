@@ -54,7 +54,7 @@ public enum LogFile: Hashable, Sendable, CustomStringConvertible {
   case timeIndex(SegmentID)
   /// The description of the log at its last checkpoint.
   case manifest
-  /// The newest leader epochs, also those behind the checkpoint.
+  /// The newest leader epochs, also those after the checkpoint.
   case epochs
 
   /// The file's name within the folder.

@@ -34,7 +34,7 @@ public enum ReadPlan: Sendable {
   /// Read these batches.
   case found(FoundBatches)
   /// The position is not in memory: a lookup has to find the batches.
-  case lookUp(BatchLookUp)
+  case lookUp(BatchLookup)
   /// The offset is outside the log, which has this range.
   case outOfRange(Range<Offset>)
 }
@@ -73,7 +73,7 @@ extension SegmentedLog {
           sizeInBytes: stop.position - start.position, nextOffset: stop.offset, version: version))
     }
     return .lookUp(
-      BatchLookUp(
+      BatchLookup(
         segment: start == nil ? searchExtent(ofSegmentAt: index) : extent(ofSegmentAt: index), offset: offset,
         limit: limit, bytesMax: bytesMax,
         start: start.map { LogPosition(offset: $0.offset, segment: segment.id, position: $0.position) },
@@ -84,7 +84,7 @@ extension SegmentedLog {
   public func knows(_ place: BatchPlace) -> Bool { place.version == version }
 
   /// Makes reads of the log's present contents go through a lookup, as they may not be in the page cache.
-  public mutating func lookUpWhatIsThere() { seenFrom = end.offset }
+  public mutating func requireLookups() { seenFrom = end.offset }
 
   /// The end of the readable batches in a segment.
   func readableEnd(ofSegmentAt index: Int) -> LogPosition {
@@ -146,7 +146,7 @@ extension SegmentedLog {
   /// A search for the first record at or after a timestamp; nil if all records are older.
   ///
   /// It covers the records from the log's start up to `limit`.
-  public func timeLookUp(_ timestamp: Timestamp, below limit: Offset) -> TimeLookUp? {
+  public func timeLookup(_ timestamp: Timestamp, below limit: Offset) -> TimeLookup? {
     let limit = min(limit, writtenEnd.offset)
     let extents = segments.indices.compactMap { index -> SegmentExtent? in
       let segment = segments[index]
@@ -157,7 +157,7 @@ extension SegmentedLog {
       return searchExtent(ofSegmentAt: index)
     }
     guard !extents.isEmpty else { return nil }
-    return TimeLookUp(segments: extents, timestamp: timestamp, from: logStartOffset, limit: limit)
+    return TimeLookup(segments: extents, timestamp: timestamp, from: logStartOffset, limit: limit)
   }
 
   /// True if compaction may have removed records before `offset` because of newer ones after it. A log truncated there
@@ -170,10 +170,10 @@ extension SegmentedLog {
   }
 
   /// A search for the batch boundary at which to truncate the log so that it ends at or before `offset`.
-  public func cutLookUp(to offset: Offset) -> CutLookUp {
+  public func truncationLookup(to offset: Offset) -> TruncationLookup {
     let index = segmentIndex(containing: offset)
     let extent = extent(ofSegmentAt: index)
     let survivor = segments[index].newest.flatMap { $0.offset < min(offset, extent.end.offset) ? $0 : nil }
-    return CutLookUp(segment: extent, offset: offset, survivor: survivor)
+    return TruncationLookup(segment: extent, offset: offset, survivor: survivor)
   }
 }

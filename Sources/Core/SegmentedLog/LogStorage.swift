@@ -14,7 +14,7 @@ public protocol LogStorage {
   /// Syncs the file, and ensures that later reads from `position` on come from the disk, not from the page cache.
   ///
   /// After a failed sync, the page cache keeps showing bytes that never reached the disk, and the next sync succeeds.
-  func readAnew(_ file: LogFile, from position: Int) throws(LogFailure)
+  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure)
 }
 
 extension LogStorage {
@@ -128,7 +128,7 @@ struct SegmentScanner<Storage: LogStorage> {
   }
 
   /// Verifies the batch's checksum.
-  mutating func isChecksumRight(_ header: RecordBatchHeader, at position: Int) throws(LogFailure) -> Bool {
+  mutating func isChecksumValid(_ header: RecordBatchHeader, at position: Int) throws(LogFailure) -> Bool {
     try checksum(from: position + RecordBatchHeader.checkedFrom, to: position + header.sizeInBytes) == header.checksum
   }
 

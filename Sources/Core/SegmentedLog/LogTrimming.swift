@@ -6,7 +6,7 @@ extension SegmentedLog {
   ///
   /// Durable once a `checkpointed` event has this log start or a later one.
   public mutating func deleteRecords(before offset: Offset, now: Timestamp, into effects: inout [LogEffect]) {
-    precondition(state == .open && offset <= end.offset, "a log cannot start behind its end")
+    precondition(state == .open && offset <= end.offset, "a log cannot start after its end")
     guard offset > max(checkpoint.logStartOffset, startRequested) else { return }
     if offset == end.offset, end.position > 0 { roll(now: now, into: &effects) }
     logStartOffset = max(logStartOffset, offset)
@@ -83,9 +83,9 @@ extension SegmentedLog {
   }
 
   /// Retries a removal that failed because the disk was full, using the reserved space.
-  mutating func removeWhatWasPutOff(into effects: inout [LogEffect]) {
-    guard isRemovalPutOff, state == .open else { return }
-    effects.append(.giveReserve)
+  mutating func retryDeferredRemoval(into effects: inout [LogEffect]) {
+    guard isRemovalDeferred, state == .open else { return }
+    effects.append(.releaseReserve)
     writeCheckpoint(into: &effects)
   }
 
@@ -93,18 +93,18 @@ extension SegmentedLog {
   ///
   /// The manifest is replaced first. After a power failure, recovery finds either the complete old tail or the new end,
   /// never something in between.
-  public mutating func truncate(to point: CutPoint, into effects: inout [LogEffect]) {
-    precondition(state == .open && point.place.offset <= end.offset, "a log cannot be cut behind its end")
+  public mutating func truncate(to point: TruncationPoint, into effects: inout [LogEffect]) {
+    precondition(state == .open && point.place.offset <= end.offset, "a log cannot be cut after its end")
     guard point.place.offset < end.offset else { return }
-    dropSegments(behind: point)
+    dropSegments(after: point)
     cut(to: point)
     logStartOffset = min(logStartOffset, end.offset)
-    let isRestart = unwrittenCut?.isRestart ?? false
-    begin(UnwrittenCut(point: point, isNewSegment: false, isRestart: isRestart), into: &effects)
+    let isRestart = pendingTruncation?.isRestart ?? false
+    begin(PendingTruncation(point: point, isNewSegment: false, isRestart: isRestart), into: &effects)
   }
 
-  private mutating func begin(_ cut: UnwrittenCut, into effects: inout [LogEffect]) {
-    unwrittenCut = cut
+  private mutating func begin(_ cut: PendingTruncation, into effects: inout [LogEffect]) {
+    pendingTruncation = cut
     writeCut(cut, into: &effects)
   }
 
@@ -124,18 +124,18 @@ extension SegmentedLog {
     let reused = known?.sizeInBytes == 0 ? known?.id : nil
     unremoved += segments.map(\.id).filter { $0 != reused }
     let isTaken = unremoved.contains { $0.base == offset }
-    let id = reused ?? cleaned.unusedID(offset, isTaken: isTaken, behind: plannedCleaning)
+    let id = reused ?? cleaned.unusedID(offset, isTaken: isTaken, after: plannedCleaning)
     segments = [
       Segment(
         id: id, sizeInBytes: 0, offsetIndexBytes: 0, timeIndexBytes: 0, createdAt: now, newest: nil,
         checksums: nil)
     ]
-    let point = CutPoint(
+    let point = TruncationPoint(
       place: LogPosition(offset: offset, segment: id, position: 0), newest: nil, offsetIndexBytes: 0,
       timeIndexBytes: 0)
     cut(to: point)
     epochs = LeaderEpochHistory()
-    producers.beginAnew(knowing: earlier)
+    producers.startOver(knowing: earlier)
     cleaned.restart(at: offset)
     logStartOffset = offset
     writtenEnd = end
@@ -144,6 +144,6 @@ extension SegmentedLog {
       number: checkpoint.number, end: end, isClean: false, logStartOffset: offset, offsetIndexBytes: 0,
       timeIndexBytes: 0,
       checksums: SegmentChecksums())
-    begin(UnwrittenCut(point: point, isNewSegment: reused == nil, isRestart: true), into: &effects)
+    begin(PendingTruncation(point: point, isNewSegment: reused == nil, isRestart: true), into: &effects)
   }
 }

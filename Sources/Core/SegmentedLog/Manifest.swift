@@ -43,7 +43,7 @@ public struct Manifest: Hashable, Sendable {
   public var producers: ProducerStates
   /// How far the log has been compacted. Since version 3, like the compaction numbers in segment IDs.
   public var cleaned: CleanedState
-  /// True if no epoch begins behind the checkpoint without an `EpochFile`. Since version 7.
+  /// True if no epoch begins after the checkpoint without an `EpochFile`. Since version 7.
   var keepsEpochFile: Bool
   /// The high watermark was at least this. Since version 8, and left out while it is the log's start.
   var highWatermark: Offset

@@ -116,7 +116,7 @@ public struct ProducerStates: Hashable, Sendable {
     let known = producers[stamp.id]?.batches ?? []
     var last = known.last
     if let before = ahead.flatMap({ Batch($0, at: $0.baseOffset) }),
-      last.map({ before.isBehind($0) }) ?? true
+      last.map({ before.isAfter($0) }) ?? true
     {
       last = before
     }
@@ -140,10 +140,10 @@ public struct ProducerStates: Hashable, Sendable {
       return .duplicate(
         baseOffset: same.baseOffset, nextOffset: same.lastOffset + 1, maxTimestamp: same.maxTimestamp)
     }
-    if let latest = known.last, latest.epoch == stamp.epoch, !Self.isBehind(lastSequence, latest.lastSequence) {
+    if let latest = known.last, latest.epoch == stamp.epoch, !Self.isAfter(lastSequence, latest.lastSequence) {
       return .old(before: latest.lastOffset + 1)
     }
-    return order(of: stamp, behind: last)
+    return order(of: stamp, after: last)
   }
 
   private func verdict(onWriter number: Int64) -> Verdict {
@@ -160,10 +160,10 @@ public struct ProducerStates: Hashable, Sendable {
     return .next
   }
 
-  private func order(of stamp: ProducerStamp, behind last: Batch) -> Verdict {
+  private func order(of stamp: ProducerStamp, after last: Batch) -> Verdict {
     let expected = Self.sequence(last.lastSequence, plus: 1)
     guard stamp.baseSequence != expected else { return .next }
-    guard Self.isBehind(stamp.baseSequence, last.lastSequence) else {
+    guard Self.isAfter(stamp.baseSequence, last.lastSequence) else {
       return .refused(
         .invalidRequest,
         "producer \(stamp.id) sent sequence number \(stamp.baseSequence) in another batch than before; everything "
@@ -180,7 +180,7 @@ public struct ProducerStates: Hashable, Sendable {
   }
 
   /// True if `sequence` comes after `other`, allowing for wrap-around.
-  public static func isBehind(_ sequence: Int32, _ other: Int32) -> Bool {
+  public static func isAfter(_ sequence: Int32, _ other: Int32) -> Bool {
     let distance = (Int64(sequence) - Int64(other) + sequenceCount) % sequenceCount
     return distance > 0 && distance < sequenceCount / 2
   }
@@ -232,7 +232,7 @@ public struct ProducerStates: Hashable, Sendable {
   }
 
   /// Resets the state for a restarted log; `earlier` describes the producers that wrote before its start.
-  mutating func beginAnew(knowing earlier: ProducerStates) {
+  mutating func startOver(knowing earlier: ProducerStates) {
     producers = earlier.producers
     if let number = earlier.writerEpoch { writerEpoch = max(writerEpoch ?? number, number) }
   }
@@ -271,9 +271,9 @@ public struct ProducerStates: Hashable, Sendable {
 
 extension ProducerStates.Batch {
   /// True if the batch comes after `other`, a batch of the same producer.
-  func isBehind(_ other: Self) -> Bool {
+  func isAfter(_ other: Self) -> Bool {
     guard epoch == other.epoch else { return epoch > other.epoch }
-    return ProducerStates.isBehind(lastSequence, other.lastSequence)
+    return ProducerStates.isAfter(lastSequence, other.lastSequence)
   }
 
   /// Both as one; nil unless `next` continues the offsets and the sequence numbers.

@@ -26,7 +26,7 @@ extension RecoveredLog {
           log.handle(event, generation: log.generation, into: &more)
         }
       } catch {
-        guard error.isPassing, !isNew else { throw error }
+        guard error.isTransient, !isNew else { throw error }
         // The batches themselves were made durable by the first repair, which needs no disk space.
         log.handle(.failed(error), generation: log.generation, into: &more)
         break
@@ -151,7 +151,7 @@ public struct Recovery: Sendable {
     let isClean = areIndexesThere && recordsSize == checkpointPosition
     var log = SegmentedLog(manifest: manifest, configuration: configuration)
     // Leave truncating leftovers to the first write: many logs are opened at once, and most are not written to soon.
-    log.mayHaveRemains = true
+    log.mayHaveStaleTail = true
     if manifest.keepsEpochFile, files.contains(.epochs) { log.epochFile = .outdated }
     guard !isClean else {
       return RecoveredLog(
@@ -164,8 +164,8 @@ public struct Recovery: Sendable {
       ? log.end : LogPosition(offset: id.base, segment: id, position: 0)
     if !areIndexesThere { log.restartIndex() }
     // The previous process may have had a failed sync, so only what is on the disk itself counts.
-    try storage.readAnew(.records(id), from: start.position)
-    var tail = TailScan(log: log, start: start, epochs: try EpochFile.epochs(behind: manifest, on: storage), now: time)
+    try storage.invalidateCache(.records(id), from: start.position)
+    var tail = TailScan(log: log, start: start, epochs: try EpochFile.epochs(after: manifest, on: storage), now: time)
     let finding = try tail.run(on: storage, recordsSize: recordsSize)
     log = tail.log
     let report = RecoveryReport(
@@ -173,7 +173,7 @@ public struct Recovery: Sendable {
       finding: finding)
     // What was scanned is durable and follows the old checkpoint, so the next one can wait until the log is in use.
     guard finding != nil || !areIndexesThere else { return RecoveredLog(log: log, repairs: repairs, report: report) }
-    log.cutRemains(into: &repairs)
+    log.truncateStaleTail(into: &repairs)
     repairs.append(.truncate(.offsetIndex(id), sizeInBytes: manifest.segments[last].offsetIndexBytes))
     repairs.append(.truncate(.timeIndex(id), sizeInBytes: manifest.segments[last].timeIndexBytes))
     log.writeCheckpoint(into: &repairs)

@@ -21,7 +21,7 @@ extension LogStorage {
       case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset)
     {
       if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned,
-        try scanner.isChecksumRight(header, at: place.position)
+        try scanner.isChecksumValid(header, at: place.position)
       {
         return try bytes(.records(id), at: place.position, count: header.sizeInBytes)
       }

@@ -77,8 +77,8 @@ public struct SegmentCheck: Hashable, Sendable {
           throw .damaged(
             at: place, "the batch at offset \(place.offset) names another leader epoch than the log's history")
         }
-        guard try scanner.isChecksumRight(header, at: place.position) else {
-          throw .damaged(at: place, "the checksum of the batch at offset \(place.offset) is wrong")
+        guard try scanner.isChecksumValid(header, at: place.position) else {
+          throw .wrongChecksum(at: place)
         }
         SegmentChecksums.add(
           header, at: place.offset.rawValue, leaderEpoch: header.leaderEpoch?.rawValue ?? -1, to: &sum)
@@ -129,7 +129,7 @@ extension SegmentedLog {
   ///
   /// A place in another log, even one with the same name, is ignored, and the pass starts over.
   public func check(
-    behind place: SegmentCheck.CheckedPlace?, suspect: SegmentCheck? = nil, bytesMax: Int
+    after place: SegmentCheck.CheckedPlace?, suspect: SegmentCheck? = nil, bytesMax: Int
   ) -> SegmentCheck? {
     if let suspect, stillHolds(suspect) { return suspect }
     let place = place.flatMap { $0.version.isOfSameLog(as: version) ? $0 : nil }
@@ -165,7 +165,7 @@ extension SegmentedLog {
     let stop = segment.id == syncedEnd.segment ? syncedEnd : readableEnd(ofSegmentAt: index)
     guard start.position.position < stop.position, stop.offset <= syncedEnd.offset else { return nil }
     // Only a checkpoint tells that the files are as the log knows them.
-    let settled = unwrittenCut == nil ? checkpoint.end.segment : nil
+    let settled = pendingTruncation == nil ? checkpoint.end.segment : nil
     let isClosed =
       index < segments.count - 1 && segment.base < settled?.base ?? .zero && stop.position == segment.sizeInBytes
       && stop.offset == segments[index + 1].base
@@ -225,7 +225,7 @@ extension SegmentedLog {
   /// The job that verifies the manifest on disk.
   public var manifestCheck: ManifestCheck {
     ManifestCheck(
-      partition: partition, needsEpochFile: needsEpochFile, checkpoint: unwrittenCut == nil ? checkpoint : nil)
+      partition: partition, needsEpochFile: needsEpochFile, checkpoint: pendingTruncation == nil ? checkpoint : nil)
   }
 
   /// Rewrites the manifest and the file of epochs from memory, which has everything in them.

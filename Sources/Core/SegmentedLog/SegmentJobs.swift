@@ -2,7 +2,7 @@ public import Model
 internal import RecordBatch
 
 /// A search for the batch boundary at which to truncate a log: the start of the batch that contains an offset.
-public struct CutLookUp: Hashable, Sendable {
+public struct TruncationLookup: Hashable, Sendable {
   /// The segment that contains the offset.
   public let segment: SegmentExtent
   /// The desired end of the log.
@@ -11,7 +11,7 @@ public struct CutLookUp: Hashable, Sendable {
   let survivor: TimestampedOffset?
 
   /// Performs the search. Throws `damaged` if there is damage before the offset, as that must not be cut off.
-  public func perform(on storage: some LogStorage) throws(LogFailure) -> CutPoint {
+  public func perform(on storage: some LogStorage) throws(LogFailure) -> TruncationPoint {
     var scanner = SegmentScanner(storage: storage, segment: segment.id, end: segment.end.position)
     var search = IndexSearch(storage: storage, segment: segment)
     var (place, newest) = (segment.start, survivor)
@@ -32,11 +32,11 @@ public struct CutLookUp: Hashable, Sendable {
       case .invalid(let finding): throw .damaged(at: place, finding)
       case .batch where place.offset == offset: break scanning
       case .batch(let header) where header.nextOffset > offset:
-        guard try scanner.isChecksumRight(header, at: place.position) else { throw .wrongChecksum(at: place) }
+        guard try scanner.isChecksumValid(header, at: place.position) else { throw .wrongChecksum(at: place) }
         break scanning
       case .batch(let header):
         // The newest timestamp becomes part of the log's state, so it must come from an intact batch.
-        guard try scanner.isChecksumRight(header, at: place.position) else { throw .wrongChecksum(at: place) }
+        guard try scanner.isChecksumValid(header, at: place.position) else { throw .wrongChecksum(at: place) }
         if newest.map({ header.newestTimestamp > $0.timestamp }) ?? true {
           newest = TimestampedOffset(timestamp: header.newestTimestamp, offset: header.lastOffset)
         }
@@ -46,7 +46,7 @@ public struct CutLookUp: Hashable, Sendable {
     // A faulty index is discarded; it is only a hint.
     let offsetEntries = search.foundFault ? 0 : try search.entriesCount(below: place.offset)
     let timeEntries = search.foundFault ? 0 : try search.timeEntriesCount(below: place.offset)
-    return CutPoint(
+    return TruncationPoint(
       place: place, newest: newest, offsetIndexBytes: offsetEntries * IndexLayout.offsetEntryBytes,
       timeIndexBytes: timeEntries * IndexLayout.timeEntryBytes)
   }

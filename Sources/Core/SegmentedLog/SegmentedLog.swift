@@ -20,7 +20,7 @@ public struct SegmentedLog: Sendable {
     case closed
 
     /// True if the log remains usable, now or once the disk has space again.
-    public var isLasting: Bool {
+    public var isUsable: Bool {
       switch self {
       case .open, .stalled: true
       case .failed, .closed: false
@@ -70,11 +70,11 @@ public struct SegmentedLog: Sendable {
   /// The last checkpoint known to be durable.
   var checkpoint: Checkpoint
   /// The last cut, until a manifest on disk includes it.
-  var unwrittenCut: UnwrittenCut? {
+  var pendingTruncation: PendingTruncation? {
     get { rareCut.value }
     set { rareCut.value = newValue }
   }
-  private var rareCut = Rare<UnwrittenCut>.none
+  private var rareCut = Rare<PendingTruncation>.none
   /// Segments that are no longer part of the log, but whose files may still exist.
   var unremoved: [SegmentID] = []
   /// The number of checkpoints requested.
@@ -90,9 +90,9 @@ public struct SegmentedLog: Sendable {
   var tombstonesHeldAt: Offset?
   /// True while the disk may hold more of the last segment than is visible: a previous process may have truncated it,
   /// and then had a failed sync.
-  var mayHaveRemains = false
-  /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed behind the next one.
-  var isRemovalPutOff = false
+  var mayHaveStaleTail = false
+  /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed after the next one.
+  var isRemovalDeferred = false
   /// True from `shedIndexEntries` until `effectsEnded`, as no event tells when the entries are written.
   public private(set) var isSheddingEntries = false
   var epochFile: EpochFile.State
@@ -186,7 +186,7 @@ public struct SegmentedLog: Sendable {
     into effects: inout [LogEffect]
   ) -> LogPosition {
     precondition(state == .open, "append to a log that is not open")
-    cutRemains(into: &effects)
+    truncateStaleTail(into: &effects)
     if mustRoll(before: batch, now: now) { roll(now: now, into: &effects) }
     enter(leaderEpoch, into: &effects)
     let place = end
@@ -270,7 +270,7 @@ public struct SegmentedLog: Sendable {
 
   /// Closes the active segment durably and starts the next one.
   mutating func roll(now: Timestamp, into effects: inout [LogEffect]) {
-    cutRemains(into: &effects)
+    truncateStaleTail(into: &effects)
     index.addTimeEntry()
     writeIndexes(into: &effects)
     effects.append(.sync(through: end, indexes: true))
@@ -282,7 +282,7 @@ public struct SegmentedLog: Sendable {
     index = IndexBuilder(base: end.offset, intervalBytes: configuration.indexIntervalBytes)
     // A log that has been cut comes to names that it has had before.
     unremoved.removeAll { [end] in $0 == end.segment }
-    if unremoved.isEmpty { isRemovalPutOff = false }
+    if unremoved.isEmpty { isRemovalDeferred = false }
     effects.append(.createSegment(end.segment))
     replaceManifest(isClean: false, into: &effects)
   }
@@ -327,9 +327,9 @@ public struct SegmentedLog: Sendable {
   mutating func replaceManifest(isClean: Bool, into effects: inout [LogEffect]) {
     checkpointRequested = end
     effects.append(manifestEffect(isClean: isClean))
-    // Directly behind the manifest, no write that fails can come between. After closing, the folder may soon hold another
+    // Directly after the manifest, no write that fails can come between. After closing, the folder may soon hold another
     // log, so the next start removes the leftovers instead.
-    if isRemovalPutOff || unwrittenCut != nil, !unremoved.isEmpty, !isClean {
+    if isRemovalDeferred || pendingTruncation != nil, !unremoved.isEmpty, !isClean {
       effects.append(.removeSegments(unremoved))
     }
   }

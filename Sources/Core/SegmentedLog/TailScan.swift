@@ -8,7 +8,7 @@ struct TailScan {
   let start: LogPosition
   /// Everything before this position was durable, so any fault there is damage.
   let checkpoint: LogPosition
-  /// The epochs in which the batches behind the checkpoint were written, as far as they are known.
+  /// The epochs in which the batches after the checkpoint were written, as far as they are known.
   let epochs: LeaderEpochHistory
   /// The current time.
   let openedAt: Timestamp
@@ -41,7 +41,7 @@ struct TailScan {
       case .batch(let header):
         if header.nextOffset - start.segment.base > Int64(Int32.max) {
           finding = "a record batch reaches to offset \(header.nextOffset), too far for its segment"
-        } else if try scanner.isChecksumRight(header, at: place.position) {
+        } else if try scanner.isChecksumValid(header, at: place.position) {
           try refuseOtherEpoch(header, at: place)
           log.takeIn(header, at: place, now: openedAt)
           place.pass(header)
@@ -66,11 +66,11 @@ struct TailScan {
 
   /// Throws if an intact batch has a wrong leader epoch, which its checksum does not cover.
   private func refuseOtherEpoch(_ header: RecordBatchHeader, at place: LogPosition) throws(LogFailure) {
-    let isBehind = place.position >= checkpoint.position
+    let isAfterCheckpoint = place.position >= checkpoint.position
     let finding: String
-    switch (header.leaderEpoch, (isBehind ? epochs : log.epochs).epoch(at: place.offset), log.epochs.latest) {
+    switch (header.leaderEpoch, (isAfterCheckpoint ? epochs : log.epochs).epoch(at: place.offset), log.epochs.latest) {
     case (nil, _, _): finding = "the record batch with offset \(place.offset) has no leader epoch"
-    case (let epoch?, _, let latest?) where isBehind && epoch < latest:
+    case (let epoch?, _, let latest?) where isAfterCheckpoint && epoch < latest:
       finding = "the record batch with offset \(place.offset) names leader epoch \(epoch), but follows one of \(latest)"
     case (let epoch?, let known?, _) where epoch != known:
       finding = "the record batch with offset \(place.offset) names leader epoch \(epoch), but was written in \(known)"
@@ -91,12 +91,12 @@ struct TailScan {
     guard place.position >= checkpoint.position else {
       throw .damaged(file: file, position: place.position, finding: "\(finding), in bytes that had been made durable")
     }
-    if let next = try nextWhole(behind: place, &scanner), try !looksTorn(from: place, to: next.position, &scanner) {
+    if let next = try nextWhole(after: place, &scanner), try !looksTorn(from: place, to: next.position, &scanner) {
       throw .damaged(
         file: file, position: place.position,
         finding: "\(finding), but whole record batches follow from offset \(next.offset) on; they were not skipped")
     }
-    // A torn write behind the batch explains nothing within it.
+    // A torn write after the batch explains nothing within it.
     guard let end = try end(ofBatchAt: place, &scanner), try !looksTorn(from: place, to: end, &scanner) else { return }
     throw .damaged(
       file: file, position: place.position,
@@ -122,7 +122,7 @@ struct TailScan {
 
   /// The first intact batch after `place` that could belong to this log.
   private func nextWhole<Storage>(
-    behind place: LogPosition, _ scanner: inout SegmentScanner<Storage>
+    after place: LogPosition, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> LogPosition? {
     let stepBytes = 64 << 10
     var from = place.position + 1
@@ -139,7 +139,7 @@ struct TailScan {
           header.sizeInBytes <= checkableBytes
         else { continue }
         checkableBytes -= header.sizeInBytes
-        guard try scanner.isChecksumRight(header, at: position) else { continue }
+        guard try scanner.isChecksumValid(header, at: position) else { continue }
         return LogPosition(offset: header.baseOffset, segment: place.segment, position: position)
       }
       from += stepBytes

@@ -46,7 +46,7 @@ enum TestService {
     }
     if let status = request.responseStatus, status.code != 0 { return call.fail(Status(echoing: status)) }
     do {
-      call.isAnswerCompressed = request.responseCompressed?.value == true
+      call.isResponseCompressed = request.responseCompressed?.value == true
       call.reply(GrpcTesting.SimpleResponse(payload: try payload(of: request.responseSize)))
     } catch {
       call.fail(error)

@@ -14,7 +14,7 @@ final class FileCache: Sendable {
     let log: UInt32
     let file: LogFile
     /// True for a second descriptor of the file, used for direct I/O.
-    var isPastCache = false
+    var isDirectIO = false
   }
 
   private struct Entry {
@@ -61,7 +61,7 @@ final class FileCache: Sendable {
   /// Descriptors from here on are not cached: the process needs a few for short-lived files.
   let descriptorsEnd = SystemCalls.descriptorsMax() - 16
   /// False once the file system has refused direct I/O.
-  private let canPassCache = Atomic<Bool>(true)
+  private let canUseDirectIO = Atomic<Bool>(true)
   private let crowded = Atomic<Bool>(false)
   /// The end of the last shortage; 0 if there has been none.
   private let shortUntil = Atomic<Int64>(0)
@@ -80,10 +80,10 @@ final class FileCache: Sendable {
   }
 
   /// True if direct I/O may be used.
-  var passesCache: Bool { canPassCache.load(ordering: .relaxed) }
+  var supportsDirectIO: Bool { canUseDirectIO.load(ordering: .relaxed) }
 
   /// Notes that the file system does not support direct I/O.
-  func staysInCache() { canPassCache.store(false, ordering: .relaxed) }
+  func staysInCache() { canUseDirectIO.store(false, ordering: .relaxed) }
 
   /// A number unique to one log in this cache.
   func nextLog() -> UInt32 {
@@ -213,10 +213,10 @@ struct PartitionFiles: LogStorage, Sendable {
   }
 
   /// Returns the file for direct I/O in whole blocks; nil if the file system does not support that.
-  func openPastCache(_ file: LogFile) throws(LogFailure) -> FileReference? {
-    guard cache.passesCache else { return nil }
-    if let open = cache.file(.init(log: log, file: file, isPastCache: true)) { return open }
-    do { return try open(file, flags: SystemCalls.pastCache, isPastCache: true) } catch {
+  func openForDirectIO(_ file: LogFile) throws(LogFailure) -> FileReference? {
+    guard cache.supportsDirectIO else { return nil }
+    if let open = cache.file(.init(log: log, file: file, isDirectIO: true)) { return open }
+    do { return try open(file, flags: SystemCalls.directIO, isDirectIO: true) } catch {
       guard error.refusesDirectIO else { throw error }
       staysInCache()
       return nil
@@ -237,7 +237,7 @@ struct PartitionFiles: LogStorage, Sendable {
     return try open(file, flags: O_CREAT)
   }
 
-  private func open(_ file: LogFile, flags: Int32, isPastCache: Bool = false) throws(LogFailure) -> FileReference {
+  private func open(_ file: LogFile, flags: Int32, isDirectIO: Bool = false) throws(LogFailure) -> FileReference {
     let removals = flags & O_CREAT == 0 ? cache.removals : nil
     let descriptor: Int32
     do { descriptor = try SystemCalls.open(path(file), flags: flags) } catch {
@@ -247,7 +247,7 @@ struct PartitionFiles: LogStorage, Sendable {
     }
     if Int(descriptor) >= cache.descriptorsEnd { cache.forgetHalf() }
     let reference = FileReference(descriptor: descriptor) { close($0) }
-    cache.insert(reference, .init(log: log, file: file, isPastCache: isPastCache), since: removals)
+    cache.insert(reference, .init(log: log, file: file, isDirectIO: isDirectIO), since: removals)
     return reference
   }
 
@@ -273,7 +273,7 @@ struct PartitionFiles: LogStorage, Sendable {
     try SystemCalls.read(try open(file), at: position, into: buffer, name: path(file))
   }
 
-  func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) {
+  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
     try SystemCalls.syncData(try open(file), name: path(file))
     try forgetCached(file, from: position)
   }

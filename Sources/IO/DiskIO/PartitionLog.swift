@@ -38,10 +38,10 @@ public final class PartitionLog {
   /// Notified of the log's progress.
   public weak var owner: (any PartitionLogOwner)?
   /// True if the owner wants to know when batches are written, before they are synced.
-  public var tellsWritten = false
+  public var reportsWrites = false
   /// True to bypass the page cache for large writes, because nobody is about to read them here.
-  public var passesCache = false {
-    didSet { if oldValue, !passesCache { log.lookUpWhatIsThere() } }
+  public var bypassesCache = false {
+    didSet { if oldValue, !bypassesCache { log.requireLookups() } }
   }
 
   private let decisions: LogDecisions
@@ -70,7 +70,7 @@ public final class PartitionLog {
   /// Called when there are no more unfinished handovers.
   private var idleWaiters: [() -> Void] = []
   /// True if the writing thread has been asked to sync soon.
-  private var isSyncComing = false
+  private var isSyncScheduled = false
   var tail: LogTail
 
   /// Attaches an opened log to the loop of `thread`. Call it on that loop.
@@ -93,7 +93,7 @@ public final class PartitionLog {
   /// The end of what has been handed to the operating system and can be read.
   public var writtenEndOffset: Offset { log.writtenEnd.offset }
   /// A lower bound for the number of bytes written after `place`.
-  public func bytesBehind(_ place: BatchPlace) -> Int {
+  public func bytesAfter(_ place: BatchPlace) -> Int {
     let (place, end) = (place.position, log.writtenEnd)
     return place.segment == end.segment ? end.position - place.position : end.position
   }
@@ -196,14 +196,14 @@ public final class PartitionLog {
   }
 
   private func syncSoon() {
-    guard !isSyncComing else { return }
-    isSyncComing = true
+    guard !isSyncScheduled else { return }
+    isSyncScheduled = true
     threads.syncSoon(self)
   }
 
   /// Syncs everything that has been appended.
   public func syncNow() {
-    isSyncComing = false
+    isSyncScheduled = false
     decide { $0.sync(into: &$1) }
   }
 
@@ -240,8 +240,8 @@ public final class PartitionLog {
   ///
   /// Nothing is deleted during a compaction, which would have to begin again.
   public func applyRetention(now: Timestamp, highWatermark: Offset) {
-    compaction.hasPutOffRetention = compaction.breakOff != nil
-    guard !compaction.hasPutOffRetention else { return }
+    compaction.hasDeferredRetention = compaction.breakOff != nil
+    guard !compaction.hasDeferredRetention else { return }
     let start = log.logStartOffset
     decide { $0.applyRetention(now: now, highWatermark: min(highWatermark, $0.syncedEnd.offset), into: &$1) }
     if log.logStartOffset > start { owner?.logProgressed(nil) }
@@ -298,18 +298,18 @@ public final class PartitionLog {
         completion(result.map { self.log.logEndOffset })
       }
     }
-    let (search, layout) = (log.cutLookUp(to: offset), log.layout)
+    let (search, layout) = (log.truncationLookup(to: offset), log.layout)
     look(search.perform) { [weak self] result in
       guard let self else { return }
       // The segments may have been replaced during the lookup.
-      guard layout == log.layout || !log.state.isLasting else { return lookForCut(to: offset, completion: completion) }
+      guard layout == log.layout || !log.state.isUsable else { return lookForCut(to: offset, completion: completion) }
       completion(result.flatMap { self.cut(to: $0) })
     }
   }
 
   /// Truncates at the point found. During the lookup the disk may have failed, or the log may have lost that part
   /// already.
-  private func cut(to point: CutPoint) -> Result<Offset, LogFailure> {
+  private func cut(to point: TruncationPoint) -> Result<Offset, LogFailure> {
     do { try checkOpen() } catch { return .failure(error) }
     guard point.place.offset < log.logEndOffset else { return .success(log.logEndOffset) }
     decide { $0.truncate(to: point, into: &$1) }
@@ -335,7 +335,7 @@ public final class PartitionLog {
 
   /// Fails the log because another file on its disk has. A later sync would succeed without what has been lost.
   public func fail(_ failure: LogFailure) {
-    guard log.state.isLasting else { return }
+    guard log.state.isUsable else { return }
     performed([DiskOutcome(event: .failed(failure), generation: log.generation)])
   }
 
@@ -343,7 +343,7 @@ public final class PartitionLog {
   public func mend() { decide { $0.mend(into: &$1) } }
 
   /// True if `mend` has something to do, or may have after another failure.
-  public var wantsMending: Bool { log.wantsMending }
+  public var needsRepair: Bool { log.needsRepair }
 
   /// Calls back when everything appended so far has been written.
   func afterWrites(_ completion: @escaping (Result<Void, LogFailure>) -> Void) {
@@ -418,7 +418,7 @@ public final class PartitionLog {
   }
 
   /// Closes the log's files until they are needed again, for instance after a scan of the whole log.
-  public func letGoOfFiles() { files.forgetAll() }
+  public func releaseFiles() { files.forgetAll() }
 
   /// Forgets where all but the last batch are. Readers then use the index.
   public func shedPositions() { log.shedPositions() }
@@ -441,9 +441,9 @@ public final class PartitionLog {
     log.rest()
     if log.state == .open, log.syncedEnd.offset < log.end.offset { syncSoon() }
     // The writer must stay while the disk may still report a failure.
-    guard handoversCount == 0, writer?.isAtRest ?? true else { return }
+    guard handoversCount == 0, writer?.isQuiescent ?? true else { return }
     writer = nil
-    letGoOfFiles()
+    releaseFiles()
   }
 
   /// Readies this tick's handover for the writing thread.
@@ -451,8 +451,8 @@ public final class PartitionLog {
     self.handover = nil
     writer = writer ?? LogWriter(files: files)
     handover.writer = writer
-    handover.tellsWritten = tellsWritten
-    handover.passesCache = passesCache
+    handover.reportsWrites = reportsWrites
+    handover.bypassesCache = bypassesCache
   }
 
   /// Called when all operations of a handover have been performed or refused.
@@ -497,7 +497,7 @@ public final class PartitionLog {
       + Self.takeDone(&syncedWaiters, through: log.syncedEnd.offset)
     for waiter in done { waiter.completion(.success(())) }
     guard let failure else { return }
-    let isOver = !log.state.isLasting
+    let isOver = !log.state.isUsable
     let isGivenUp = { [end = log.logEndOffset] (waiter: Waiter) in isOver || waiter.offset > end }
     let given = writtenWaiters.filter(isGivenUp) + syncedWaiters.filter(isGivenUp) + startWaiters
     writtenWaiters.removeAll(where: isGivenUp)

@@ -16,9 +16,9 @@ enum SystemCalls {
 
   /// `O_DIRECT` of open(2), which the C headers define only with GNU extensions.
   #if arch(arm) || arch(arm64)
-    static let pastCache: Int32 = 0o200000
+    static let directIO: Int32 = 0o200000
   #else
-    static let pastCache: Int32 = 0o40000
+    static let directIO: Int32 = 0o40000
   #endif
 
   /// Opens a file for reading and writing, with close-on-exec and the given `flags`.
@@ -175,7 +175,7 @@ enum SystemCalls {
   }
 
   /// Evicts these bytes from the page cache.
-  static func letGoOfCached(_ file: FileReference, _ range: Range<Int>) {
+  static func evictFromPageCache(_ file: FileReference, _ range: Range<Int>) {
     // Errors do not matter: the data just stays cached.
     _ = file.withDescriptor { posix_fadvise($0, off_t(range.lowerBound), off_t(range.count), POSIX_FADV_DONTNEED) }
   }
@@ -220,7 +220,7 @@ enum SystemCalls {
     let names = try openFolder(folder)
     defer { close(names) }
     let path = folder + "/" + name
-    let beside = path + besideSuffix
+    let beside = path + temporarySuffix
     let descriptor = try open(beside, flags: O_CREAT | O_TRUNC)
     do {
       defer { close(descriptor) }
@@ -234,11 +234,11 @@ enum SystemCalls {
     try syncFolder(names, folder)
   }
 
-  private static let besideSuffix = ".new"
+  private static let temporarySuffix = ".new"
 
   /// Writes a file next to `name`, without syncing it, over one that is there. After a failure, it does not exist.
-  static func writeBeside(_ name: String, in folder: String, _ bytes: [UInt8]) throws(LogFailure) {
-    let beside = folder + "/" + name + besideSuffix
+  static func writeTemporary(_ name: String, in folder: String, _ bytes: [UInt8]) throws(LogFailure) {
+    let beside = folder + "/" + name + temporarySuffix
     let descriptor = try open(beside, flags: O_CREAT)
     defer { close(descriptor) }
     do {
@@ -254,13 +254,13 @@ enum SystemCalls {
   /// `bytes` with zeros up to the end of a block. One that is only partly overwritten would have to be read first.
   static func wholeBlocks(_ bytes: [UInt8]) -> [UInt8] { bytes + [UInt8](repeating: 0, count: -bytes.count & 4095) }
 
-  /// Renames the file written by `writeBeside` to `name`, without syncing the folder.
+  /// Renames the file written by `writeTemporary` to `name`, without syncing the folder.
   ///
   /// With `keepsOld`, the two swap their names if the file system can do that. Overwriting the old file the next time
   /// costs a third of deleting it and creating another. The folder must have been synced by then.
-  static func replaceByBeside(_ name: String, in folder: String, keepsOld: Bool) throws(LogFailure) {
+  static func replaceWithTemporary(_ name: String, in folder: String, keepsOld: Bool) throws(LogFailure) {
     let path = folder + "/" + name
-    let beside = path + besideSuffix
+    let beside = path + temporarySuffix
     if keepsOld {
       let code = -newswire_swap_names(beside, path)
       if code == 0 { return }

@@ -19,7 +19,7 @@ struct BrokerMembership: MembershipCalls {
   let health: DiskHealth
   let progress: LaneProgress
   let lease: BrokerLease
-  let sizes: LedSizes
+  let sizes: LeaderPartitionSizes
   let logger: Logger
 
   func register() async throws -> MembershipGrant {
@@ -64,7 +64,7 @@ struct BrokerMembership: MembershipCalls {
       brokerID: name.number ?? 0, brokerEpoch: grant.epoch, metadataOffset: min(metadataEnd, progress.end).rawValue,
       wantShutdown: wantsShutdown, failedFolderIDs: health.failedFolders.map(\.bytes),
       fullFolderIDs: health.fullFolders.map(\.bytes), damagedLogs: health.damagedLogs,
-      partitionSizes: sizes.takeNews().sorted { $0.key < $1.key }.map { place, size in
+      partitionSizes: sizes.takeChanges().sorted { $0.key < $1.key }.map { place, size in
         NewswireInternalV1.PartitionSize(
           topicID: place.topic.bytes, partition: place.partition.rawValue, sizeBytes: Int64(size))
       }, roomBytes: health.roomBytes.map { Int64($0) })

@@ -23,108 +23,50 @@ public final class BrokerNode: NodeService {
   private let lanes: BrokerLanes
   private let health: DiskHealth
   private let progress: LaneProgress
-  private let sizes: LedSizes
+  private let sizes: LeaderPartitionSizes
   private let directory: LoopBound<ReplicaDirectory>
   private let compactor: Compactor
   private let producerIDs: ProducerIDs
+  private let id: BrokerID
   private let budget: CallBudget
   private let incarnation: UUID128
   private let running = Mutex<(membership: Membership?, tasks: [Task<Void, Never>])>((nil, []))
 
   /// Describes the broker to the process that runs it.
   public static let kind = NodeKind(
-    role: .broker, summary: "store and serve records", settings: Keys.all, port: 9191, metricsPort: 9291,
+    role: .broker, summary: "store and serve records", settings: BrokerKeys.all, port: 9191, metricsPort: 9291,
     needsCoordinators: true, services: [NewswireV1.Broker.serviceName, NewswireV1.Metadata.serviceName],
     internalServices: [
       ProcessCalls.serviceName: [.coordinator], NewswireInternalV1.Replication.serviceName: [.broker],
-    ], check: Keys.check
+    ], check: BrokerKeys.check
   ) { try BrokerNode($0) }
-
-  private enum Keys {
-    static let folders = ConfigurationList(
-      "data.folders", .path, default: ["/var/lib/newswire/broker"],
-      meaning: "The folders for logs, ideally one per disk. Created if their parent exists; only one process at a time "
-        + "can use them. A folder keeps its identity wherever it is mounted.")
-    static let retention = ConfigurationKey(
-      "retention.check-interval", .duration(.seconds(1) ... .seconds(86_400)), example: "5m",
-      meaning:
-        "How often the broker deletes segments that exceed retention.ms or retention.bytes of their topics. Default: "
-        + "5s for uncompacted topics with retention.bytes or a retention.ms under an hour, and 5m for all others.")
-    static let producers = ConfigurationKey(
-      "producers.expire-after", .duration(.seconds(1) ... .seconds(365 * 86_400)), default: "1d",
-      meaning:
-        "How long a partition remembers a producer that writes nothing to it. After that, the producer's retries may "
-        + "be written twice. Checked every retention.check-interval.")
-    static let compactionInterval = ConfigurationKey(
-      "compaction.check-interval", .duration(.milliseconds(100) ... .seconds(86_400)), default: "5s",
-      meaning:
-        "How often the broker looks for logs of compacted topics that are due for cleaning, according to the topics' "
-        + "min.cleanable.dirty.ratio, min.compaction.lag.ms and max.compaction.lag.ms.")
-    static let compactionRate = ConfigurationKey(
-      "compaction.bytes-per-second", .size((64 << 10)...(1 << 40)), default: "64MiB",
-      meaning:
-        "How many bytes per second compaction reads and writes in total. A lower rate leaves more disk and CPU time to "
-        + "producers and consumers.")
-    static let compactionMemory = ConfigurationKey(
-      "compaction.memory", .size((64 << 10)...(1 << 36)), default: "128MiB",
-      meaning:
-        "The maximum memory for the table of keys while a log is cleaned: 27 bytes for each key written since the last "
-        + "cleaning. With more keys, the log is cleaned in several passes.")
-    static let catchUp = ConfigurationKey(
-      "replication.catch-up-bytes", .size((1 << 20)...(1 << 40)), default: "128MiB",
-      meaning:
-        "How many bytes per second lagging replicas may catch up from this broker, in total. A lower rate leaves more "
-        + "to producers and consumers. Newly written records and in-sync replicas do not count.")
-    static let scrubBytes = ConfigurationKey(
-      "scrub.bytes-per-second", .size(0...(1 << 40)), default: "16MiB",
-      meaning:
-        "How many bytes per second this broker reads from its disks to find corrupt logs while other brokers still "
-        + "have the records. 0: never.")
-    static let scrubInterval = ConfigurationKey(
-      "scrub.interval", .duration(.seconds(1) ... .seconds(365 * 86_400)), default: "7d",
-      meaning: "The time between two checks of the same log.")
-    static let callBytes = ConfigurationKey(
-      "limits.call-bytes", .size((8 << 20)...(1 << 40)), default: "256MiB",
-      meaning:
-        "The memory that open calls may take for the partitions that they name: 1.5 KB for each that a consumer reads. "
-        + "Beyond it, new calls for more than one partition are refused. Writes are not affected.")
-    static let all: [any ConfigurationSetting] = [
-      folders, retention, producers, compactionInterval, compactionRate, compactionMemory, catchUp, scrubBytes,
-      scrubInterval, callBytes,
-    ]
-
-    static func check(_ configuration: Configuration) throws(ConfigurationError) {
-      let paths = configuration[folders]
-      guard Set(paths).count < paths.count else { return }
-      throw configuration.complaint(about: folders, "a folder is named twice")
-    }
-  }
 
   private init(_ environment: NodeEnvironment) throws {
     self.environment = environment
-    folders = try BrokerFolders(paths: environment.configuration[Keys.folders], logger: environment.logger)
+    folders = try BrokerFolders(paths: environment.configuration[BrokerKeys.folders], logger: environment.logger)
     let found = try folders.openAll(now: wallClock(), logger: environment.logger)
     channels = NodeChannels(tls: environment.clientTLS)
     coordinators = environment.coordinatorChannel()
     metrics = BrokerMetrics(environment.metrics)
     let id = BrokerID(environment.name.number ?? 0)
+    self.id = id
     health = DiskHealth(logger: environment.logger)
     health.take(found, in: folders.all)
     BrokerMetrics.observe(folders, health, in: environment.metrics)
     let replication = ReplicationSettings(
       tls: environment.clientTLS,
-      catchUp: SharedQuota(bytesPerSecond: environment.configuration.value(Keys.catchUp)))
-    let scrubBytes = environment.configuration.value(Keys.scrubBytes)
+      catchUp: SharedQuota(bytesPerSecond: environment.configuration.value(BrokerKeys.catchUp)))
+    let scrubBytes = environment.configuration.value(BrokerKeys.scrubBytes)
     lanes = BrokerLanes(
       environment.loops, broker: id, coordinators: coordinators, replication: replication,
       scrub: ScrubSettings(
         quota: scrubBytes > 0 ? SharedQuota(bytesPerSecond: scrubBytes) : nil,
-        interval: environment.configuration.value(Keys.scrubInterval)),
+        interval: environment.configuration.value(BrokerKeys.scrubInterval)),
       health: health,
       metrics: metrics,
       logger: environment.logger)
     progress = LaneProgress(count: lanes.all.count + 1)
-    sizes = LedSizes()
+    sizes = LeaderPartitionSizes()
     let loop = environment.loops.loops[0]
     directory = LoopBound(
       ReplicaDirectory(
@@ -133,11 +75,11 @@ public final class BrokerNode: NodeService {
       on: loop)
     compactor = Compactor(
       Compactor.Settings(
-        bytesPerSecond: environment.configuration.value(Keys.compactionRate),
-        keyBytesMax: environment.configuration.value(Keys.compactionMemory)),
+        bytesPerSecond: environment.configuration.value(BrokerKeys.compactionRate),
+        keyBytesMax: environment.configuration.value(BrokerKeys.compactionMemory)),
       codecs: RecordCodecs(decompress: decompressRecords, compress: compressRecords))
     producerIDs = ProducerIDs(coordinators: coordinators, broker: id)
-    budget = CallBudget(bytesMax: environment.configuration.value(Keys.callBytes))
+    budget = CallBudget(bytesMax: environment.configuration.value(BrokerKeys.callBytes))
     var random = SystemRandom()
     incarnation = UUID128(random: &random)
   }
@@ -197,7 +139,7 @@ public final class BrokerNode: NodeService {
     }
     health.onChange { [lanes, directory] in
       for lane in lanes.all { lane.execute { $0.leaveFailedFolders() } }
-      directory.enqueue { $0.mendDamagedSoon() }
+      directory.enqueue { $0.scheduleRepair() }
       membership.sendHeartbeatSoon()
     }
   }
@@ -207,13 +149,13 @@ public final class BrokerNode: NodeService {
     directory.loop.execute { [loop = directory.loop] in
       _ = loop.schedule(every: BrokerLane.restInterval, CompressionCodec.rest)
     }
-    let interval = environment.configuration[Keys.retention]
-    let expireAfter = environment.configuration.value(Keys.producers)
-    let (compactor, compaction) = (compactor, environment.configuration.value(Keys.compactionInterval))
+    let interval = environment.configuration[BrokerKeys.retention]
+    let expireAfter = environment.configuration.value(BrokerKeys.producers)
+    let (compactor, compaction) = (compactor, environment.configuration.value(BrokerKeys.compactionInterval))
     for lane in lanes.all {
       lane.execute { [sizes] lane in
         lane.start()
-        _ = lane.loop.schedule(every: LedSizes.interval) { sizes.note(lane.takeLedSizes()) }
+        _ = lane.loop.schedule(every: LeaderPartitionSizes.interval) { sizes.note(lane.takeLedSizes()) }
         let tidying = Sweep(lane) { $0.tidy() }
         _ = lane.loop.schedule(every: interval ?? .seconds(300)) {
           tidying.begin(lane.partitions.keys)
@@ -231,34 +173,34 @@ public final class BrokerNode: NodeService {
   /// calls and answers requests already begun.
   public func leave() async {
     let lanes = self.lanes
-    _ = await finishes(within: Self.unfinishedMax) {
+    _ = await finishes(within: Self.leavingStepMax) {
       _ = await lanes.onAll { lane, done in lane.beginHandingOver { done(()) } }
     }
     await running.withLock { $0.membership }?.leave()
     // Requests held here are forwarded as soon as this broker knows the new leader.
-    _ = await finishes(within: Self.unfinishedMax) { [self] in await knowsThatItLeaves() }
+    _ = await finishes(within: Self.leavingStepMax) { [self] in await waitForLeavingMetadata() }
     _ = await lanes.onAll { lane, done in lane.stopServing { done(()) } }
     _ = await lanes.onAll { lane, done in done(lane.replication.close()) }
   }
 
-  /// How long to wait for answers to writes already begun before leadership moves.
-  private static let unfinishedMax = Duration.milliseconds(300)
+  /// How long `leave` waits for writes in flight, and then for the new metadata.
+  private static let leavingStepMax = Duration.milliseconds(300)
 
   /// Waits until every lane has applied the metadata in which this broker is leaving.
-  private func knowsThatItLeaves() async {
-    let id = BrokerID(environment.name.number ?? 0)
+  private func waitForLeavingMetadata() async {
     var image = environment.view.image
     while image.broker(id)?.availability == .active {
       guard let next = try? await environment.view.image(after: image.endOffset) else { return }
       image = next
     }
-    for _ in 0..<150 where progress.end < image.endOffset { try? await Task.sleep(for: .milliseconds(2)) }
+    let end = monotonicNow() + Self.leavingStepMax
+    while progress.end < image.endOffset, monotonicNow() < end { try? await Task.sleep(for: .milliseconds(2)) }
   }
 
   /// Closing a log that has just been written to takes over a millisecond.
   public var closeMax: Duration {
     .seconds(10) + .milliseconds(5)
-      * environment.view.image.partitions(on: BrokerID(environment.name.number ?? 0)).count
+      * environment.view.image.partitions(on: id).count
   }
 
   /// Closes the logs, then the disks and channels.

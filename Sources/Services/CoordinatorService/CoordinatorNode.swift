@@ -69,7 +69,7 @@ public final class CoordinatorNode: NodeService {
     policy.heartbeatInterval = configuration.value(Keys.heartbeat)
     policy.defaultPartitionCount = configuration.value(Keys.partitions)
     policy.balances = configuration.value(Keys.balance)
-    policy.movesAtOnceMax = configuration.value(Keys.moves)
+    policy.concurrentMovesMax = configuration.value(Keys.moves)
     self.policy = policy
     let loop = environment.loops.loops[0]
     let restored = try await MetadataLog.open(

@@ -31,7 +31,7 @@ final class MetadataHost {
   private var completions: [RequestToken: Completion] = [:]
   private var nextToken: UInt64 = 0
   private var timer: LoopTimer?
-  private var watchesTime = true
+  private var needsTicks = true
   private var random = SystemRandom()
   private var offsetsTopicAsked = false
   /// True if this process has started with metadata from a backup.
@@ -107,7 +107,7 @@ final class MetadataHost {
       // They may be what frees a disk that is shared with a broker.
       attempt(request) { [me = LoopBound(self, on: loop)] result in
         guard case .failure(let refusal) = result, refusal.reason == .diskFull else { return completion(result) }
-        me.value.log.giveReserve { me.value.attempt(request, completion: completion) }
+        me.value.log.releaseReserve { me.value.attempt(request, completion: completion) }
       }
     default: attempt(request, completion: completion)
     }
@@ -136,7 +136,7 @@ final class MetadataHost {
 
   /// Lets no more leases expire. No heartbeat can reach a coordinator that is stopping.
   func stopTime() {
-    watchesTime = false
+    needsTicks = false
     armTimer()
   }
 
@@ -204,7 +204,7 @@ final class MetadataHost {
   /// refused, and the metadata stays readable. After any other failure the state of the disk is unknown, so the process
   /// ends.
   private func notWritten(from offset: MetadataOffset, _ error: any Error) {
-    guard let failure = error as? LogFailure, failure.isPassing, core.committed.cluster != nil else {
+    guard let failure = error as? LogFailure, failure.isTransient, core.committed.cluster != nil else {
       logger.error("the metadata log cannot be written", ["cause": "\(error)"])
       handle(.deactivated)
       // The process may still be starting, and waiting for this.
@@ -237,7 +237,7 @@ final class MetadataHost {
   private func armTimer() {
     timer?.cancel()
     timer = nil
-    guard watchesTime, let deadline = core.nextDeadline else { return }
+    guard needsTicks, let deadline = core.nextDeadline else { return }
     timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak self] in self?.handle(.timeElapsed) }
   }
 }

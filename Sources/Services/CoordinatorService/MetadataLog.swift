@@ -24,7 +24,7 @@ final class MetadataLog {
   private static let place = TopicPartition(
     topic: TopicID(high: 0, low: 1), partition: PartitionIndex(0))
   private static let readBytes = 4 << 20
-  /// After a crash, damage behind the last checkpoint can pass for an unfinished write, and would silently undo
+  /// After a crash, damage after the last checkpoint can pass for an unfinished write, and would silently undo
   /// decisions. So checkpoints follow closely.
   private static let checkpointBytes = 16 << 10
   private static let checkpointPause = Duration.seconds(1)
@@ -52,16 +52,16 @@ final class MetadataLog {
     thread.rest()
     guard !folder.hasReserve, !isReserving else { return }
     isReserving = true
-    besideLoop(thread.loop) { [folder] in
-      if (try? folder.space().free) ?? 0 >= Self.reservingFreeMin { folder.keepReserve() }
+    runOffLoop(thread.loop) { [folder] in
+      if (try? folder.space().free) ?? 0 >= Self.reservingFreeMin { folder.restoreReserve() }
     } completion: { [self] in
       isReserving = false
     }
   }
 
   /// Frees the space that is kept for a full disk, if it still is.
-  func giveReserve(completion: @escaping () -> Void) {
-    besideLoop(thread.loop, { [folder] in folder.giveReserve() }, completion: completion)
+  func releaseReserve(completion: @escaping () -> Void) {
+    runOffLoop(thread.loop, { [folder] in folder.releaseReserve() }, completion: completion)
   }
 
   /// The offset of the next record.
@@ -98,7 +98,7 @@ final class MetadataLog {
       if let cluster = image.cluster { try folder.bind(to: cluster.id) }
     } catch {
       // The log itself names its cluster. Binding the folder can wait for a start with free space.
-      guard error.isPassing else { throw error }
+      guard error.isTransient else { throw error }
       logger.warning("folder not marked as the cluster's", ["cause": "\(error)"])
     }
     logger.info(

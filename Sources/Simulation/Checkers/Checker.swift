@@ -142,7 +142,7 @@ final class Checker {
     for batch in batches where batch.header.baseOffset >= known.end {
       guard batch.header.baseOffset == known.end else {
         return world.violate(
-          "OffsetsAreDense", place, "\(place) goes on at \(batch.header.baseOffset) behind \(known.end)")
+          "OffsetsAreDense", place, "\(place) goes on at \(batch.header.baseOffset) after \(known.end)")
       }
       note(place, batch, in: &known)
       world.groupChecker.passed(place, batch)

@@ -36,7 +36,7 @@ final class GroupChecker {
     } else if let fence = lastFence[place], writer != fence {
       world.violate(
         "OneOwner", place,
-        "the owner with number \(writer) has written at \(batch.header.baseOffset) of \(place), behind the fence of "
+        "the owner with number \(writer) has written at \(batch.header.baseOffset) of \(place), after the fence of "
           + "number \(fence)")
     }
     var touched: Set<GroupID> = []

@@ -137,7 +137,7 @@ final class ProducerClient: PartitionClient {
     case .failure(let refusal)?
     where [.outOfOrderSequence, .unknownProducerID].contains(refusal.reason) && wasNext
       && world.eras[place, epoch].number > 0:
-      beginAnew()
+      startOver()
     case .failure(let refusal)? where refusal.reason == .fencedProducerEpoch:
       world.violate("IdempotentOnce", place, "a producer without a rival was refused: \(refusal.message)")
     case .failure, nil:
@@ -153,7 +153,7 @@ final class ProducerClient: PartitionClient {
   }
 
   /// Takes another ID, because an unclean election has lost records of this one. What is pending stays in doubt.
-  private func beginAnew() {
+  private func startOver() {
     world.count(.producersReplaced)
     (producer, nextSequence, pending) = (ProducerID(producer.rawValue + 10_000), 0, [])
   }

@@ -35,7 +35,7 @@ public final class SimulatedDisk: LogStorage {
     }
 
     /// Makes readers see the disk's content, with zeros up to the length that memory shows.
-    fileprivate mutating func readAnew() {
+    fileprivate mutating func invalidateCache() {
       makeDurable()
       guard let lacking else { return }
       let missing = max(0, current.count - lacking.count)
@@ -118,7 +118,7 @@ public final class SimulatedDisk: LogStorage {
   }
 
   /// Discards cached content that is not on the disk.
-  public func readAnew(_ file: LogFile, from position: Int) { files[file.name]?.readAnew() }
+  public func invalidateCache(_ file: LogFile, from position: Int) { files[file.name]?.invalidateCache() }
 
   /// The size of all files in bytes.
   public var usedBytes: Int { files.values.reduce(0) { $0 + $1.current.count } }
@@ -257,7 +257,7 @@ public final class SimulatedDisk: LogStorage {
       try sync([.epochs])
     case .truncate(let file, let size):
       try truncate(file.name, to: size)
-    case .giveReserve: break
+    case .releaseReserve: break
     case .removeSegments(let bases):
       for base in bases { for file in LogFile.segment(base) { remove(file.name) } }
       return .removed(bases)

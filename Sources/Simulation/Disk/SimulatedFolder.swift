@@ -45,14 +45,14 @@ final class SimulatedFolder {
   }
 
   /// Removes a replica until the next start.
-  func putAside(_ place: TopicPartition) {
+  func setAside(_ place: TopicPartition) {
     aside[place] = disks.removeValue(forKey: place)
     aside[place]?.mayBeOutdated = true
     held.remove(place)
   }
 
   func delete(_ place: TopicPartition) {
-    putAside(place)
+    setAside(place)
     aside[place] = nil
   }
 }

@@ -66,7 +66,7 @@ struct CleaningDisk: CompactionStorage {
     try disk.read(file, at: position, into: buffer)
   }
 
-  func readAnew(_ file: LogFile, from position: Int) { disk.readAnew(file, from: position) }
+  func invalidateCache(_ file: LogFile, from position: Int) { disk.invalidateCache(file, from: position) }
 
   func create(_ file: LogFile) throws(LogFailure) { try disk.create(file) }
 

@@ -186,7 +186,7 @@ final class SimulatedLog {
           let start = log.ends.keptStartOffset
           return restart(at: start, producers: log.producers.before(start), now: now, completion: completion)
         }
-        let point = try log.cutLookUp(to: offset).perform(on: disk)
+        let point = try log.truncationLookup(to: offset).perform(on: disk)
         log.truncate(to: point, into: &effects)
         while let last = batches.last, last.header.baseOffset >= log.logEndOffset { batches.removeLast() }
         ask()
@@ -205,7 +205,7 @@ final class SimulatedLog {
 
   /// Retries what a full disk has prevented.
   func mend() {
-    guard log.wantsMending, queue.isEmpty, !isWorking else { return }
+    guard log.needsRepair, queue.isEmpty, !isWorking else { return }
     log.mend(into: &effects)
     ask()
   }
@@ -252,7 +252,9 @@ final class SimulatedLog {
   }
 
   /// True if all of the log is durable, and no work is pending.
-  var isAtRest: Bool { log.state == .open && log.syncedEnd.offset == log.logEndOffset && queue.isEmpty && !isWorking }
+  var isQuiescent: Bool {
+    log.state == .open && log.syncedEnd.offset == log.logEndOffset && queue.isEmpty && !isWorking
+  }
 
   private func afterAll(_ body: @escaping () -> Void) {
     if queue.isEmpty, !isWorking { body() } else { whenIdle.append(body) }
@@ -304,7 +306,7 @@ final class SimulatedLog {
         }
       }
     }
-    if failure != nil, log.state.isLasting { log.sync(into: &effects) }
+    if failure != nil, log.state.isUsable { log.sync(into: &effects) }
     return failure
   }
 

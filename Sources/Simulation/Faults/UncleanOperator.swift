@@ -38,7 +38,7 @@ struct UncleanOperator {
     for machine in cluster.machines
     where state.hasReplica(on: machine.id) && image.broker(machine.id)?.availability == .active {
       guard let process = cluster.broker(machine), !process.hasDamage(of: place), let replica = process.replica(place),
-        replica.partition.knownEpoch == state.leaderEpoch, replica.storage.isAtRest, !replica.storage.disk.isSpoiled
+        replica.partition.knownEpoch == state.leaderEpoch, replica.storage.isQuiescent, !replica.storage.disk.isSpoiled
       else { return nil }
       candidates[machine.id] = ElectLeaders.Candidate(end: replica.storage.reach, folder: replica.folder)
     }

@@ -107,7 +107,7 @@ final class BrokerReplica {
     handle(
       .produceReceived(
         ProduceBatches(
-          request: id, batches: Handful(headers), acks: acks, leaderEpoch: writer?.leaderEpoch,
+          request: id, batches: SmallArray(headers), acks: acks, leaderEpoch: writer?.leaderEpoch,
           writerEpoch: writer?.number)))
     world.after(.seconds(5), broker) { [weak self] in self?.handle(.produceTimedOut([id])) }
   }
@@ -203,7 +203,7 @@ final class BrokerReplica {
       handle(
         .batchesReceived(
           ReplicaBatches(
-            request: id, leaderEpoch: epoch, baseOffset: base, batches: Handful(stored.map(\.header)),
+            request: id, leaderEpoch: epoch, baseOffset: base, batches: SmallArray(stored.map(\.header)),
             highWatermark: highWatermark, logStartOffset: logStart)))
       requests[id] = nil
     }
@@ -236,7 +236,7 @@ final class BrokerReplica {
       effects = []
       for effect in todo {
         perform(effect)
-        for event in world.wiring.events(behind: effect, of: partition) { handle(event) }
+        for event in world.wiring.events(after: effect, of: partition) { handle(event) }
       }
     }
   }
@@ -247,8 +247,8 @@ final class BrokerReplica {
       return broker.logGrew(self)
     }
     let refusal = failure.refusal(partition.name)
-    if storage.log.state.isLasting {
-      handle(.appendsGivenUp(refusal, storage.log.ends))
+    if storage.log.state.isUsable {
+      handle(.appendsDiscarded(refusal, storage.log.ends))
     } else {
       handle(.logFailed(refusal))
       broker.directory.failed(folder)
@@ -280,13 +280,13 @@ final class BrokerReplica {
     case .tellLeader(let leader, let epoch, let held, let logStart):
       let creditBytes = intake.holds(held)
       broker.send(.holds(partition.own, epoch, held, logStart, creditBytes: creditBytes), of: place, to: leader)
-    case .cutLog(let end):
+    case .truncateLog(let end):
       world.count(.truncations)
-      storage.truncate(to: end, now: broker.timestamp) { [self] in logCut($0) }
+      storage.truncate(to: end, now: broker.timestamp) { [self] in logTruncated($0) }
       comparedTo = min(comparedTo, end)
     case .emptyLog(let start, let producers):
       world.count(.logsEmptied)
-      storage.restart(at: start, producers: producers, now: broker.timestamp) { [self] in logCut($0) }
+      storage.restart(at: start, producers: producers, now: broker.timestamp) { [self] in logTruncated($0) }
       comparedTo = min(comparedTo, start)
     case .syncLog: storage.sync()
     case .moveLogStart(let start):
@@ -297,10 +297,10 @@ final class BrokerReplica {
     }
   }
 
-  private func logCut(_ result: Result<Void, LogFailure>) {
+  private func logTruncated(_ result: Result<Void, LogFailure>) {
     switch result {
-    case .success: handle(.logCut(storage.log.ends))
-    case .failure(let failure) where failure.isPassing: handle(.cutPutOff(storage.log.ends))
+    case .success: handle(.logTruncated(storage.log.ends))
+    case .failure(let failure) where failure.isTransient: handle(.truncationDeferred(storage.log.ends))
     case .failure(let failure):
       if case .damaged = failure { found(failure) }
       handle(.logFailed(failure.refusal(partition.name)))

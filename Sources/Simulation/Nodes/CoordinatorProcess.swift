@@ -64,7 +64,7 @@ final class CoordinatorProcess: Process {
 
   var image: MetadataImage { metadata.committed }
   /// False while decisions are not in `image` yet.
-  var hasCommittedAll: Bool { storage.isAtRest }
+  var hasCommittedAll: Bool { storage.isQuiescent }
   /// The number of changes of `min.insync.replicas` that have been decided, but are not in `image` yet.
   var pendingMinimumsCount = 0
 
@@ -162,7 +162,7 @@ final class CoordinatorProcess: Process {
   private func logProgressed(_ failure: LogFailure?) {
     progressed(
       givenUp: failure.map { (MetadataOffset(storage.log.logEndOffset.rawValue), $0.refusal("the metadata")) })
-    if failure != nil, !storage.log.state.isLasting { world.count(.logsFailed) }
+    if failure != nil, !storage.log.state.isUsable { world.count(.logsFailed) }
   }
 
   private func progressed(givenUp: (from: MetadataOffset, refusal: Refusal)? = nil) {

@@ -29,7 +29,7 @@ final class FollowerOutlet {
   private static var limits: FollowerFeed.Limits {
     var limits = FollowerFeed.Limits()
     limits.readBytesMax = 2 << 10
-    limits.underWayBytesMax = 32 << 10
+    limits.inFlightBytesMax = 32 << 10
     return limits
   }
 

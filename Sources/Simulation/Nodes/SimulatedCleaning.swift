@@ -120,7 +120,7 @@ final class SimulatedCleaning {
     guard layout == storage.log.layout else { return }
     switch failure {
     case .damaged: replica.found(failure)
-    case _ where failure.isPassing: break
+    case _ where failure.isTransient: break
     default:
       world.count(.logsFailed)
       broker.onLogFailed?()

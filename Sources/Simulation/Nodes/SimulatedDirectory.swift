@@ -5,7 +5,7 @@ import ReplicaRoster
 import SegmentedLog
 
 /// The replicas of a broker's process: performs the decisions of `ReplicaRoster` in simulated disk folders.
-final class SimulatedDirectory: DiskKnowledge {
+final class SimulatedDirectory: DiskInventory {
   typealias Roster = ReplicaRoster<SimulatedLog>
 
   /// The disk folders that the process has started with.
@@ -14,7 +14,7 @@ final class SimulatedDirectory: DiskKnowledge {
   /// Replicas that hold less than they once did.
   private(set) var damages: [TopicPartition: ReplicaDamage] = [:]
   /// The logs that the last process has left open. Reported until this one has registered.
-  private(set) var unsynced: [TopicPartition: LogReach]
+  private(set) var unsynced: [TopicPartition: OffsetAndEpoch]
   /// The folders whose disks failed while their logs were opened.
   private var unreadFolders: Set<UUID128> = []
   private var failedFolders: Set<UUID128> = []
@@ -58,8 +58,8 @@ final class SimulatedDirectory: DiskKnowledge {
     }
   }
 
-  var folderUses: [UUID128: FolderMemory] {
-    Dictionary(uniqueKeysWithValues: folders.map { ($0.id, FolderMemory(epoch: $0.epoch, processes: [])) })
+  var folderUses: [UUID128: FolderHistory] {
+    Dictionary(uniqueKeysWithValues: folders.map { ($0.id, FolderHistory(epoch: $0.epoch, processes: [])) })
   }
 
   func registered(_ epoch: BrokerEpoch) {
@@ -100,10 +100,10 @@ final class SimulatedDirectory: DiskKnowledge {
       world.count(.replicasMended)
       delete(place, in: folder, then: .quarantined(place, .success(())))
     case .delete(let place, let folder, _): delete(place, in: folder, then: .removed(place, folder: folder))
-    case .putAside(let place, let folder):
+    case .setAside(let place, let folder):
       world.trace(place, "broker \(broker.id) puts its copy in \(folder) aside")
       afterDiskWork { [self] in
-        self[folder]?.putAside(place)
+        self[folder]?.setAside(place)
         handle(.removed(place, folder: folder))
       }
     }
@@ -187,5 +187,5 @@ final class SimulatedDirectory: DiskKnowledge {
 }
 
 extension SimulatedLog: ReplicaLog {
-  var reach: LogReach { LogReach(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset) }
+  var reach: OffsetAndEpoch { OffsetAndEpoch(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset) }
 }

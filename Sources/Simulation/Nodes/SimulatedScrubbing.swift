@@ -7,7 +7,7 @@ final class SimulatedScrubbing {
   private let world: World
   /// The replica being scrubbed, and how far.
   private var place: TopicPartition?
-  private var behind: SegmentCheck.CheckedPlace?
+  private var reached: SegmentCheck.CheckedPlace?
 
   private static let pieceBytes = 8 << 10
 
@@ -19,18 +19,18 @@ final class SimulatedScrubbing {
   /// Reads one piece. Called periodically.
   func timeElapsed() {
     guard let replica = nextReplica() else { return }
-    guard replica.storage.log.state.isLasting, !broker.hasDamage(of: replica.place),
-      let check = replica.storage.log.check(behind: behind, bytesMax: Self.pieceBytes)
-    else { return behind = nil }
+    guard replica.storage.log.state.isUsable, !broker.hasDamage(of: replica.place),
+      let check = replica.storage.log.check(after: reached, bytesMax: Self.pieceBytes)
+    else { return reached = nil }
     do throws(LogFailure) {
       let outcome = try check.perform(on: replica.storage.disk)
-      behind = outcome.reached
+      reached = outcome.reached
       if outcome.indexes == .damaged { world.count(.damagesScrubbed) }
       if outcome.indexes != .fine {
         try replica.storage.rebuildIndexes(of: check.segment.id)
       }
     } catch {
-      behind = nil
+      reached = nil
       world.count(.damagesScrubbed)
       replica.found(error)
     }
@@ -39,10 +39,10 @@ final class SimulatedScrubbing {
   /// The current replica until it has been read completely, then the next one.
   private func nextReplica() -> BrokerReplica? {
     let replicas = broker.sortedReplicas
-    if behind != nil, let current = replicas.first(where: { $0.place == place }) { return current }
+    if reached != nil, let current = replicas.first(where: { $0.place == place }) { return current }
     let next = replicas.first { replica in place.map { $0 < replica.place } ?? true } ?? replicas.first
     place = next?.place
-    behind = nil
+    reached = nil
     return next
   }
 }

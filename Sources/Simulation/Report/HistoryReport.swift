@@ -32,7 +32,7 @@ public struct HistoryReport: Sendable {
   /// The first violation; nil if there was none.
   public let violation: Violation?
   /// The counted events.
-  public let counts: [Happening: Int]
+  public let counts: [CountedEvent: Int]
   /// The faults that were injected.
   public let faults: [InjectedFault]
   /// How many steps were executed.
@@ -48,7 +48,7 @@ public struct HistoryTotals: Sendable {
   /// The total number of steps.
   public private(set) var steps: UInt64 = 0
   /// The total counts of events.
-  public private(set) var counts: [Happening: Int] = [:]
+  public private(set) var counts: [CountedEvent: Int] = [:]
   /// The number of faults by kind.
   public private(set) var faults: [FaultKind: Int] = [:]
   /// The number of runs that violated an invariant.

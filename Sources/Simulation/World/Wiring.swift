@@ -15,7 +15,7 @@ open class Wiring {
   open func events(_ event: PartitionEvent, to partition: Partition) -> [PartitionEvent] { [event] }
 
   /// The events that a replica receives immediately after it has requested `effect`.
-  open func events(behind effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] { [] }
+  open func events(after effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] { [] }
 
   /// The request that the coordinator receives in place of `request`.
   open func request(_ request: MetadataRequest, in image: MetadataImage) -> MetadataRequest { request }

@@ -39,7 +39,7 @@ final class World {
 
   var now: Instant { schedule.now }
   var steps: UInt64 { schedule.steps }
-  var counts: [Happening: Int] {
+  var counts: [CountedEvent: Int] {
     var counts = tallies.counts
     counts[.messagesLate] = network.late
     counts[.messagesOvertaken] = network.overtaken
@@ -65,7 +65,7 @@ final class World {
 
   func fold(_ value: UInt64) { hash = (hash ^ value) &* 0x100_0000_01b3 }
 
-  func count(_ happening: Happening, _ number: Int = 1) { tallies.add(happening, number) }
+  func count(_ event: CountedEvent, _ number: Int = 1) { tallies.add(event, number) }
 
   func violate(_ invariant: String, _ place: TopicPartition? = nil, _ words: String) {
     violations.append(Violation(invariant: invariant, partition: place, words: words))

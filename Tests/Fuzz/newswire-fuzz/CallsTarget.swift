@@ -38,7 +38,7 @@ private let router: Router = {
   }
   router.unary(NewswireV1.Broker.produce) { _, call in call.reply(NewswireV1.ProduceResponse()) }
   router.unary(NewswireV1.Metadata.describeTopics) { request, call in
-    call.isAnswerCompressed = true
+    call.isResponseCompressed = true
     call.initialMetadata.add("topics", "\(request)")
     call.fail(Status(Refusal(.unknownTopic, "\(request)", field: "topics"), node: "n"))
   }
@@ -70,7 +70,7 @@ private final class Reflection: StreamHandler {
 /// Runs on the loop.
 private func call(_ input: [UInt8]) {
   let shared = ServerShared(loopsCount: 1, options: ServerOptions(), tls: nil, router: router, report: { _ in })
-  let facts = ConnectionFacts(loop: loop, remoteAddress: "127.0.0.1:1", peer: nil, node: "n")
+  let facts = ConnectionInfo(loop: loop, remoteAddress: "127.0.0.1:1", peer: nil, node: "n")
   let part = ServerLoop(loop: loop, number: 0, shared: shared)
   let connection = ServerConnection(server: part, router: router, facts: facts)
   let (client, server) = (ConnectionEnd(.client), ConnectionEnd(.server))

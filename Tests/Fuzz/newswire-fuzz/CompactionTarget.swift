@@ -34,7 +34,7 @@ private final class CleaningFolder: CompactionStorage {
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
     try folder.read(file, at: position, into: buffer)
   }
-  func readAnew(_ file: LogFile, from position: Int) {}
+  func invalidateCache(_ file: LogFile, from position: Int) {}
   func create(_ file: LogFile) { folder.files[file] = [] }
   func write(_ bytes: UnsafeRawBufferPointer, to file: LogFile, at position: Int) {
     folder.write(file, at: position, Array(bytes))

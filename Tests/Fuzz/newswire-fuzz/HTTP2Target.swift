@@ -88,7 +88,7 @@ extension HeaderBlock {
 
 /// A client call that reads any answer.
 final class AnsweredCall: HTTP2StreamHandler {
-  private var reader = AnswerReader()
+  private var reader = ResponseParser()
   private(set) var isClosed = false
 
   func headersReceived(_ headers: HeaderBlock) { try? reader.headers(headers) }

@@ -115,7 +115,7 @@ private struct OpenLog {
       reads += 1
     }
     for time in [Int64.min, 0, 1_700_000_000_003, .max] {
-      _ = try? log.timeLookUp(Timestamp(time), below: limit)?.perform(on: folder, decompressor: decompressRecords)
+      _ = try? log.timeLookup(Timestamp(time), below: limit)?.perform(on: folder, decompressor: decompressRecords)
     }
   }
 
@@ -171,7 +171,7 @@ private struct OpenLog {
   }
 
   mutating func cut(to offset: Offset) {
-    guard let point = try? log.cutLookUp(to: offset).perform(on: folder) else { return }
+    guard let point = try? log.truncationLookup(to: offset).perform(on: folder) else { return }
     guard point.place.offset <= offset else { fatalError("cut at \(point.place) instead of \(offset)") }
     var effects: [LogEffect] = []
     log.truncate(to: point, into: &effects)

@@ -15,7 +15,7 @@ struct MemoryFolder: LogStorage {
     return count
   }
 
-  func readAnew(_ file: LogFile, from position: Int) {}
+  func invalidateCache(_ file: LogFile, from position: Int) {}
 
   /// Performs the log's effects; `batch` is the content of a batch write.
   mutating func perform(_ effects: [LogEffect], of log: inout SegmentedLog, batch: [UInt8] = []) {
@@ -40,7 +40,7 @@ struct MemoryFolder: LogStorage {
     case .replaceIndex(let file, let bytes): files[file] = bytes
     case .truncate(let file, let size): files[file] = Array((files[file] ?? []).prefix(size))
     case .writeEpochs(let bytes): files[.epochs] = bytes
-    case .giveReserve: break
+    case .releaseReserve: break
     case .removeSegments(let bases):
       for base in bases { for file in LogFile.segment(base) { files[file] = nil } }
       return .removed(bases)

@@ -43,9 +43,9 @@ func fuzzProduce(_ bytes: UnsafeRawBufferPointer) {
   do throws(Refusal) {
     var writes: [PartitionWrite] = []
     try ProducePlan.add(
-      request, to: &writes, topic: CalledTopic(topic), now: Timestamp(1_700_000_000_000),
+      request, to: &writes, topic: ResolvedTopic(topic), now: Timestamp(1_700_000_000_000),
       keyless: PartitionIndex(Int32(number % topic.partitions.count)),
-      memory: ByteCutter())
+      memory: ChunkAllocator())
     for write in writes { check(write, topic) }
   } catch {
     guard !error.message.isEmpty else { fatalError("a refusal without a reason") }

@@ -19,8 +19,8 @@ func fuzzReaders(_ bytes: UnsafeRawBufferPointer) {
 
 private func readAsBroker(_ content: [UInt8], from start: Offset) {
   content.withUnsafeBytes { bytes in
-    var parts = PartsOfRecords(from: start, for: .consumed, bytesMax: 500, batchesBytes: bytes.count)
-    let allowance = UnpackAllowance.readAhead
+    var parts = PlainRecordEncoder(from: start, for: .consumed, bytesMax: 500, batchesBytes: bytes.count)
+    let allowance = DecompressionBudget.readAhead
     var batches = RecordBatchSequence(bytes)
     while let batch = try? batches.next(), (try? parts.add(batch, allowance.open)) != nil {}
     for part in parts.finish(at: Offset(1 << 60)) {

@@ -26,11 +26,11 @@ func fuzzReplication(_ bytes: UnsafeRawBufferPointer) {
 }
 
 private func check(_ position: NewswireInternalV1.ReplicaPosition) {
-  guard let word = try? FollowerWord(position, of: member) else { return }
+  guard let word = try? FollowerMessage(position, of: member) else { return }
   switch word.matter {
   case .asks(let asked):
     let wire = asked.position.wire(word.place, creditBytes: asked.creditBytes)
-    guard asked.creditBytes >= 0, let again = try? FollowerWord(wire, of: member), again.place == word.place,
+    guard asked.creditBytes >= 0, let again = try? FollowerMessage(wire, of: member), again.place == word.place,
       case .asks(asked) = again.matter
     else { fatalError("a question is invalid, or changes when it is written: \(asked)") }
   case .tells(_, _, _, let credit): if credit < 0 { fatalError("a credit of \(credit)") }

@@ -227,7 +227,7 @@ final class FakeCluster: Sendable {
     guard stamp.baseSequence == present.last?.next ?? 0 else {
       throw refusal(stamp.baseSequence < present.last?.next ?? 0 ? .duplicateSequence : .outOfOrderSequence)
     }
-    let next = stamp.behind(header.recordsCount).baseSequence
+    let next = stamp.advanced(by: header.recordsCount).baseSequence
     log.producers[stamp.id] = known.suffix(4) + [(stamp.epoch, stamp.baseSequence, next, log.end)]
     return nil
   }

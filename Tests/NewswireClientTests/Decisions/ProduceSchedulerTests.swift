@@ -46,7 +46,7 @@ struct ProduceSchedulerTests {
     scheduler.becameReady(0, leader: 1)
     #expect(drain(&scheduler, leaders: [1]) == [])
     scheduler.settled(0, turns[0].number)
-    #expect(scheduler.popOver(0) == turns[0].number)
+    #expect(scheduler.popFinished(0) == turns[0].number)
     scheduler.becameReady(0, leader: 1)
     #expect(drain(&scheduler, leaders: [1]).count == 1)
   }
@@ -57,10 +57,10 @@ struct ProduceSchedulerTests {
     let numbers = fill(&scheduler)
     #expect(numbers.count == 5)
     for number in numbers[1...] { scheduler.settled(0, number) }
-    #expect(scheduler.popOver(0) == nil)
+    #expect(scheduler.popFinished(0) == nil)
     #expect(fill(&scheduler) == [])
     scheduler.settled(0, numbers[0])
-    #expect((0..<5).map { _ in scheduler.popOver(0) } == numbers)
+    #expect((0..<5).map { _ in scheduler.popFinished(0) } == numbers)
     #expect(fill(&scheduler).count == 5)
   }
 
@@ -104,7 +104,7 @@ struct ProduceSchedulerTests {
     #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [6])
     for slot in 0..<6 {
       scheduler.settled(slot, slot)
-      #expect(scheduler.popOver(slot) == slot)
+      #expect(scheduler.popFinished(slot) == slot)
       scheduler.goOn(slot, leader: 1)
       #expect(drain(&scheduler, leaders: leaders).map(\.slot) == [slot])
     }
@@ -193,7 +193,7 @@ struct ProduceSchedulerTests {
     var scheduler = scheduler(window: 5)
     let numbers = fill(&scheduler)
     #expect(fail(&scheduler, numbers[0], .duplicateSequence) == .written)
-    #expect(scheduler.popOver(0) == numbers[0])
+    #expect(scheduler.popFinished(0) == numbers[0])
     #expect(scheduler.renumberable(0) == nil)
   }
 
@@ -202,7 +202,7 @@ struct ProduceSchedulerTests {
     var scheduler = scheduler(window: 5)
     let numbers = fill(&scheduler)
     #expect(fail(&scheduler, numbers[0], .messageTooLarge) == .fail)
-    #expect(scheduler.popOver(0) == numbers[0])
+    #expect(scheduler.popFinished(0) == numbers[0])
     // The third arrives before the second, so possibly only the second is missing.
     guard case .retry = fail(&scheduler, numbers[2], .outOfOrderSequence) else {
       Issue.record("given up")
@@ -233,7 +233,7 @@ struct ProduceSchedulerTests {
       return
     }
     scheduler.settled(0, numbers[0])
-    #expect(scheduler.popOver(0) == numbers[0])
+    #expect(scheduler.popFinished(0) == numbers[0])
     // It was sent after the first one, and is therefore retried once more.
     guard case .retry = fail(&scheduler, numbers[2], .outOfOrderSequence) else {
       Issue.record("the second may still come")
@@ -281,7 +281,7 @@ struct ProduceSchedulerTests {
     ]
     for (number, (reason, verdict)) in zip(numbers, reasons) {
       let found = scheduler.failed(
-        0, number, error: error(reason, isRetriable: true), openedAt: .ms(0), now: .ms(1), mayRepeat: false,
+        0, number, error: error(reason, isRetriable: true), openedAt: .ms(0), now: .ms(1), mayRetry: false,
         using: &random)
       #expect(found == verdict)
     }
@@ -292,7 +292,7 @@ struct ProduceSchedulerTests {
     var scheduler = scheduler(requests: 1, window: 5)
     let numbers = fill(&scheduler)
     #expect(fail(&scheduler, numbers[0], .permissionDenied) == .fail)
-    #expect(scheduler.popOver(0) == numbers[0])
+    #expect(scheduler.popFinished(0) == numbers[0])
     #expect(fill(&scheduler) == [])
     #expect(scheduler.renumberable(0) == [])
     scheduler.renumbered(0, leader: 1)
@@ -357,7 +357,7 @@ struct ProduceSchedulerTests {
   @Test("pauses double up to the longest")
   func pauses() {
     var random = random
-    let pause = RetryPause(initial: .milliseconds(100), longest: .seconds(1))
+    let pause = RetryBackoff(initial: .milliseconds(100), longest: .seconds(1))
     for (attempt, middle) in [(1, 100), (2, 200), (3, 400), (4, 800), (5, 1000), (60, 1000)] {
       let delay = pause.delay(attempt: attempt, using: &random)
       #expect(delay >= .milliseconds(middle) * 0.79 && delay <= .milliseconds(middle) * 1.21)

@@ -113,7 +113,7 @@ struct PartitionQueue {
   mutating func take(slot: Slot, limits: RecordAccumulator.Limits) -> ProduceRun? {
     if isOpenDue { seal() }
     guard let first = sealed.popFirst() else { return nil }
-    var batches = Handful.one(first)
+    var batches = SmallArray.one(first)
     var (bytes, isScattered) = (first.writer.sizeInBytes, false)
     while let next = sealed.first, bytes + next.writer.sizeInBytes <= limits.requestBytes,
       next.openedAt - first.openedAt <= limits.requestSpan

@@ -22,7 +22,7 @@ struct ProducerIntake {
 
   /// The lookup of a topic for callers that do not wait.
   enum LookUp {
-    case underWay
+    case inFlight
     case failed(NewswireError)
   }
 
@@ -64,9 +64,9 @@ struct ProducerIntake {
   }
 
   /// Removes the tasks that wait for the partition's records up to the run's end.
-  mutating func takeWaiters(of run: ProduceRun) -> Handful<Waiter> {
+  mutating func takeWaiters(of run: ProduceRun) -> SmallArray<Waiter> {
     let slot = run.slot
-    var done = Handful<Waiter>.none
+    var done = SmallArray<Waiter>.none
     while waiters.count > slot, let first = waiters[slot].first, first.number < run.endNumber {
       done.append(first)
       _ = waiters[slot].popFirst()

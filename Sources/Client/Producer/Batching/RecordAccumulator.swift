@@ -40,7 +40,7 @@ struct RecordAccumulator {
   /// The partitions that are ready to send, and when to check again.
   struct Collected: Equatable {
     /// Partitions that have become ready since the last call, in that order.
-    var ready = Handful<Slot>.none
+    var ready = SmallArray<Slot>.none
     /// When the next open batch will have lingered long enough; nil if there is none.
     var next: Instant?
   }
@@ -64,7 +64,7 @@ struct RecordAccumulator {
   private(set) var queues: [PartitionQueue] = []
   /// The number of records accepted so far.
   private var recordsCount: Int64 = 0
-  private var ready = Handful<Slot>.none
+  private var ready = SmallArray<Slot>.none
   private var lingering = Queue<(slot: Slot, firstNumber: Int64, openedAt: Instant)>()
   /// True from when the sender is woken until it calls `collect`.
   private var isSenderAwake = false

@@ -30,7 +30,7 @@ struct SealedBatch {
 struct ProduceRun {
   let slot: Slot
   /// At least one batch, in order and without gaps.
-  let batches: Handful<SealedBatch>
+  let batches: SmallArray<SealedBatch>
   // Those of the first batch.
   let firstNumber: Int64
   let ordinal: Int64
@@ -38,7 +38,7 @@ struct ProduceRun {
   let openedAt: Instant
   let recordsCount: Int
 
-  init(slot: Slot, batches: Handful<SealedBatch>) {
+  init(slot: Slot, batches: SmallArray<SealedBatch>) {
     self.slot = slot
     self.batches = batches
     let first = batches[0]
@@ -61,7 +61,7 @@ struct ProduceRun {
       end = moved.end
       return moved
     }
-    return ProduceRun(slot: slot, batches: Handful(moved))
+    return ProduceRun(slot: slot, batches: SmallArray(moved))
   }
 
   /// Compresses the batches if requested, writes their headers and closes the gaps left by compression.
@@ -86,7 +86,7 @@ struct ProduceRun {
         target.baseAddress!.copyMemory(from: source.baseAddress!, byteCount: size)
       }
       batch.writer.finish(target, codec: packed == nil ? .none : codec, sizeInBytes: size, producer: stamp)
-      stamp = stamp?.behind(batch.writer.recordsCount)
+      stamp = stamp?.advanced(by: batch.writer.recordsCount)
       end += size
     }
     return ByteSlice(storage, offset: start, count: end - start)

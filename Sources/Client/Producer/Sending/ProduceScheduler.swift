@@ -235,16 +235,16 @@ struct ProduceScheduler {
   mutating func goOn(_ slot: Slot, leader: Int32?) { queue(slot, leader) }
 
   /// Decides what to do with a failed request. `openedAt` is when its oldest record was added; the request is retried
-  /// only if `mayRepeat` is true.
+  /// only if `mayRetry` is true.
   mutating func failed(
     _ slot: Slot, _ number: ProduceWindow.Number, error: NewswireError, openedAt: Instant, now: Instant,
-    mayRepeat: Bool = true, using generator: inout some RandomNumberGenerator
+    mayRetry: Bool = true, using generator: inout some RandomNumberGenerator
   ) -> Verdict {
     if isNumbered, error.reason == .duplicateSequence {
       settled(slot, number)
       return .written
     }
-    guard mayRepeat else {
+    guard mayRetry else {
       gaveUp(slot, number)
       return .fail
     }
@@ -254,7 +254,7 @@ struct ProduceScheduler {
       gaveUp(slot, number)
       return .fail
     case .retry(let delay, let refreshesMetadata):
-      if error.leavesOutcomeOpen, !error.isUnprocessed { windows[slot].lostAnswer(number) }
+      if error.leavesOutcomeUnknown, !error.isUnprocessed { windows[slot].lostAnswer(number) }
       if isNumbered, asksForNewNumbers(error, slot, number) {
         release(windows[slot].move(number, to: .misplaced))
         windows[slot].broke()
@@ -310,7 +310,7 @@ struct ProduceScheduler {
   }
 
   /// Removes and returns the oldest request if it is over, so that outcomes are reported in order.
-  mutating func popOver(_ slot: Slot) -> ProduceWindow.Number? { windows[slot].popOver() }
+  mutating func popFinished(_ slot: Slot) -> ProduceWindow.Number? { windows[slot].popFinished() }
 
   // MARK: Numbers
 

@@ -63,7 +63,7 @@ extension ProduceSender {
     guard let request = requests[turn.number], !divide(turn, error) else { return }
     let wasBroken = scheduler.isBroken(slot)
     let verdict = scheduler.failed(
-      slot, turn.number, error: error, openedAt: request.run.openedAt, now: loop.now, mayRepeat: failure == nil,
+      slot, turn.number, error: error, openedAt: request.run.openedAt, now: loop.now, mayRetry: failure == nil,
       using: &random)
     switch verdict {
     case .written: written(turn, nil)
@@ -88,7 +88,7 @@ extension ProduceSender {
 
   /// Reports all finished requests that have no unfinished ones before them.
   private func tellInOrder(_ slot: Slot) {
-    while let number = scheduler.popOver(slot) {
+    while let number = scheduler.popFinished(slot) {
       guard let request = requests.removeValue(forKey: number), let result = request.result else { continue }
       finish(request.run, request.partition, bytes: request.bytes.count, result)
     }
@@ -118,14 +118,14 @@ extension ProduceSender {
     if doubts[slot] != nil { return clearDoubt(slot) }
     if options.afterFailure == .stop { endAtGap(slot) }
     acknowledged[slot]?.isUnchained = true
-    if numbers[slot]?.beginAnew() != true {
+    if numbers[slot]?.startOver() != true {
       // All epochs of this ID are used up; a new ID starts at epoch 0.
       if let worn = numbers[slot].take() { identity?.discard(worn.next.id) }
       guard let id = identity?.id else {
         wantsID.insert(slot)
         return
       }
-      numbers[slot] = ProducerNumbers(id)
+      numbers[slot] = ProducerSequence(id)
     }
     for number in scheduler.renumberable(slot) ?? [] {
       guard let request = requests[number], let stamp = numbers[slot]?.number(request.run.recordsCount) else {
@@ -181,8 +181,8 @@ extension ProduceSender {
     for slot in scheduler.leaderless {
       let name = partition(of: slot)
       if let count = link.cache.topics[name.topic]?.partitions.count, name.partition >= count {
-        let words = "partition \(name) no longer exists: its topic has been created again, with \(count) partitions"
-        giveUpUnknown(slot, NewswireError(.partitionOutOfRange, words))
+        let message = "partition \(name) no longer exists: its topic has been created again, with \(count) partitions"
+        giveUpUnknown(slot, NewswireError(.partitionOutOfRange, message))
       }
       let error = NewswireError(
         .leaderNotAvailable,
@@ -218,7 +218,7 @@ extension ProduceSender {
 
   /// The error to report for a request. One that sounds definite would invite the caller to write the records twice.
   private func outcome(_ slot: Slot, _ number: ProduceWindow.Number, _ error: NewswireError) -> NewswireError {
-    guard !error.leavesOutcomeOpen, error.reason != .closed, error.reason != .unknownTopic,
+    guard !error.leavesOutcomeUnknown, error.reason != .closed, error.reason != .unknownTopic,
       scheduler.requests(of: slot).contains(where: { $0.number == number && $0.mayBeWritten })
     else { return error }
     return unknownOutcome(slot, error)

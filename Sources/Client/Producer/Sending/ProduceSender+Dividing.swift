@@ -69,7 +69,7 @@ extension ProduceSender {
           let run = ProduceRun(slot: request.run.slot, batches: [sealed])
           let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp)
           parts.append(Request(run: run, partition: request.partition, bytes: bytes))
-          stamp = stamp?.behind(count)
+          stamp = stamp?.advanced(by: count)
         }
         return parts
       }

@@ -50,7 +50,7 @@ final class ProduceSender {
   private let directCall: CallOptions
   private let passedCall: CallOptions
   /// The sequence numbering of each partition.
-  var numbers = SlotTable<ProducerNumbers>()
+  var numbers = SlotTable<ProducerSequence>()
   /// The end of each partition's acknowledged records.
   var acknowledged = SlotTable<AcknowledgedEnd>()
   /// Partitions to renumber once it is known whether records have been lost.
@@ -63,7 +63,7 @@ final class ProduceSender {
   private var sweepTimer: LoopTimer?
   private var refreshTimer: LoopTimer?
   private var nextRefresh = Instant(0)
-  private var isTrimComing = false
+  private var isTrimScheduled = false
   private var streams: [AsyncStream<Acknowledged>.Continuation] = []
   private var listener: Int?
   private var closer: Int?
@@ -321,7 +321,7 @@ final class ProduceSender {
       let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp(slot, run.recordsCount))
       requests[turn.number] = Request(run: run, partition: partition(of: slot), bytes: bytes)
       scheduler.took(slot, turn.number, bytes: bytes.count)
-      if !isTrimComing { trimLater() }
+      if !isTrimScheduled { trimLater() }
       goOn(slot)
     }
     guard let request = requests[turn.number] else { return scheduler.dropped(slot, turn.number) }
@@ -347,17 +347,17 @@ final class ProduceSender {
 
   /// Trims the buffer pool until it is empty, also after `stop`.
   private func trimLater() {
-    isTrimComing = true
+    isTrimScheduled = true
     loop.schedule(after: Self.trimPeriod) { [weak self] in
       guard let self else { return }
-      isTrimComing = false
+      isTrimScheduled = false
       if shared.pool.trim() { trimLater() }
     }
   }
 
   private func stamp(_ slot: Slot, _ count: Int) -> ProducerStamp? {
     guard let id = identity?.id else { return nil }
-    if numbers[slot] == nil { numbers[slot] = ProducerNumbers(id) }
+    if numbers[slot] == nil { numbers[slot] = ProducerSequence(id) }
     return numbers[slot]?.number(count)
   }
 

@@ -133,7 +133,7 @@ struct ProduceWindow {
   }
 
   /// Removes and returns the oldest request if it is over.
-  mutating func popOver() -> Number? {
+  mutating func popFinished() -> Number? {
     guard let first = requests.first, first.stage == .over else { return nil }
     return requests.removeFirst().number
   }

@@ -68,7 +68,7 @@ final class ProducerIdentity {
       }
       attempts += 1
       bound.value.willRetry(after: error)
-      let pause = RetryPause().delay(attempt: attempts, using: &random)
+      let pause = RetryBackoff().delay(attempt: attempts, using: &random)
       loop.schedule(after: pause) { [weak self] in
         self?.isAsking = false
         self?.ask()

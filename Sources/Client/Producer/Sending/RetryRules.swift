@@ -10,7 +10,7 @@ struct RetryRules: Hashable, Sendable {
     case fail
   }
 
-  var pause = RetryPause()
+  var pause = RetryBackoff()
   /// How long records may take from `send` to their acknowledgement, including retries.
   var deliveryTimeout: Duration = .seconds(120)
   /// Whether to retry requests that may already have been written.
@@ -28,10 +28,10 @@ struct RetryRules: Hashable, Sendable {
 
   private func isWorthwhile(_ error: NewswireError) -> Bool {
     switch error.reason {
-    case _ where error.leavesOutcomeOpen: repeatsUnknownOutcome || error.isUnprocessed
+    case _ where error.leavesOutcomeUnknown: repeatsUnknownOutcome || error.isUnprocessed
     case .closed: false
     // The broker may not know a newly created topic yet. If the topic was deleted, the metadata says so.
-    case _ where error.isOfLateMetadata: true
+    case _ where error.suggestsStaleMetadata: true
     // The leader's replica is damaged, so another one will take over.
     case .dataCorrupt: true
     // An earlier request is still in flight, or the broker has lost its leadership without knowing it yet.
@@ -43,15 +43,15 @@ struct RetryRules: Hashable, Sendable {
 
 extension NewswireError {
   /// True if the same call can succeed later.
-  var isWorthRepeating: Bool { isRetriable || concernsLeadership }
+  var isWorthRetrying: Bool { isRetriable || concernsLeadership }
 
   /// True if the request may or may not have taken effect.
-  var leavesOutcomeOpen: Bool {
+  var leavesOutcomeUnknown: Bool {
     [.outcomeUnknown, .deadlineExceeded, .unavailable, .cancelled, .internal].contains(reason)
   }
 
   /// True if the broker may not know a newly created topic or partition yet.
-  var isOfLateMetadata: Bool { [.unknownTopic, .partitionOutOfRange].contains(reason) }
+  var suggestsStaleMetadata: Bool { [.unknownTopic, .partitionOutOfRange].contains(reason) }
 
   /// True if the client's knowledge of the leader may be out of date.
   var concernsLeadership: Bool {

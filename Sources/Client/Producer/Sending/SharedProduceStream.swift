@@ -75,7 +75,7 @@ final class SharedProduceStream: ClientStreamHandler {
     timer.take()?.cancel()
     var error = NewswireError(status)
     // A refusal that ends the call says nothing about the requests before it.
-    if isAccepted, !error.leavesOutcomeOpen {
+    if isAccepted, !error.leavesOutcomeUnknown {
       error = NewswireError(.outcomeUnknown, "the broker ended the call: \(error.message)")
     }
     fail(unanswered.keys, with: error)

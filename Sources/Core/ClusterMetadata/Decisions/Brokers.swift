@@ -57,7 +57,8 @@ extension Draft {
   /// Updates a partition after its broker has registered again. The replica may have lost records: because the broker
   /// reports damage, because its folder is an older copy, or because they were never synced.
   private mutating func noteReturn(
-    _ place: TopicPartition, _ state: PartitionState, of broker: BrokerID, damage: LogReach?, unsynced: LogReach?
+    _ place: TopicPartition, _ state: PartitionState, of broker: BrokerID, damage: OffsetAndEpoch?,
+    unsynced: OffsetAndEpoch?
   ) {
     let circumstances = circumstances(place.topic, state)
     let next = state.after { next in

@@ -59,7 +59,7 @@ extension Draft {
   /// Elects the live replica with the most complete log. Records that only others hold are lost. If there is none, a
   /// live broker without the replica's folder begins anew: then all records are lost.
   private mutating func electUncleanLeader(
-    _ target: ElectLeaders.Target, _ state: PartitionState, _ ends: [BrokerID: LogReach], validateOnly: Bool
+    _ target: ElectLeaders.Target, _ state: PartitionState, _ ends: [BrokerID: OffsetAndEpoch], validateOnly: Bool
   ) throws(Refusal) -> ElectLeaders.Outcome {
     if let leader = state.leader { return ElectLeaders.Outcome(target: target, leader: .success(leader)) }
     let (place, _) = try resolve(target)
@@ -87,7 +87,7 @@ extension Draft {
   }
 
   /// The replicas that could lead and have said how far they reach.
-  private func living(_ state: PartitionState, _ ends: [BrokerID: LogReach]) -> [BrokerID] {
+  private func living(_ state: PartitionState, _ ends: [BrokerID: OffsetAndEpoch]) -> [BrokerID] {
     state.replicas.map(\.broker).filter { id in
       image.broker(id)?.serves(state.folder(on: id)) == true && ends[id] != nil
     }

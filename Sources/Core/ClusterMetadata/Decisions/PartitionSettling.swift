@@ -34,7 +34,7 @@ extension PartitionState {
   }
 
   /// Records that the replica on `broker` has lost records and now reaches to `end`.
-  mutating func lose(_ broker: BrokerID, _ end: LogReach, isOnlyUnsynced: Bool = false) {
+  mutating func lose(_ broker: BrokerID, _ end: OffsetAndEpoch, isOnlyUnsynced: Bool = false) {
     guard members.contains(broker), !(isOnlyUnsynced && mustLeave(broker)) else { return }
     // Every heartbeat reports it again, which must change nothing.
     let replica = DamagedReplica(broker: broker, end: end, isOnlyUnsynced: isOnlyUnsynced)

@@ -2,7 +2,7 @@ import Model
 
 extension Draft {
   /// The requirements for a topic's new partitions.
-  struct PlacementWish {
+  struct PlacementSpec {
     let topic: TopicName
     let partitionCount: Int
     let replicationFactor: Int?
@@ -11,7 +11,7 @@ extension Draft {
   }
 
   /// Returns the initial states of the requested partitions, or refuses if they cannot be placed.
-  func placed(_ wish: PlacementWish) throws(Refusal) -> [PartitionState] {
+  func placed(_ wish: PlacementSpec) throws(Refusal) -> [PartitionState] {
     if let assignments = wish.assignments { return try placed(assignments, wish) }
     let usable = usableBrokers
     guard !usable.isEmpty else {
@@ -39,7 +39,7 @@ extension Draft {
     return (0..<wish.partitionCount).map { _ in newPartition(placement.place(replicationFactor: factor)) }
   }
 
-  private func placed(_ assignments: [[BrokerID]], _ wish: PlacementWish) throws(Refusal) -> [PartitionState] {
+  private func placed(_ assignments: [[BrokerID]], _ wish: PlacementSpec) throws(Refusal) -> [PartitionState] {
     func refusal(_ reason: ErrorReason, _ problem: String) -> Refusal {
       Refusal(reason, "the assignment of topic \(wish.topic) \(problem)", field: "assignments")
     }

@@ -22,7 +22,7 @@ struct ReplicaCounts: Sendable {
     switch record {
     case .partitionCreated(let place, let state): count(state, 1, at: place)
     case .partitionChanged(let place, let state):
-      guard let before = image.partition(place), !before.liesLike(state) else { return }
+      guard let before = image.partition(place), !before.hasSamePlacement(state) else { return }
       count(before, -1, at: place)
       count(state, 1, at: place)
     case .topicDeleted(let id):
@@ -71,7 +71,7 @@ struct ReplicaCounts: Sendable {
 }
 
 extension PartitionState {
-  fileprivate func liesLike(_ other: PartitionState) -> Bool {
+  fileprivate func hasSamePlacement(_ other: PartitionState) -> Bool {
     replicas == other.replicas && target == other.target && adding == other.adding
   }
 }

@@ -76,7 +76,7 @@ extension Draft {
   }
 
   /// Returns the topic named by `reference`. Refuses internal topics.
-  func checkUsers(_ reference: TopicReference) throws(Refusal) -> Topic {
+  func checkUserTopic(_ reference: TopicReference) throws(Refusal) -> Topic {
     let topic = try resolve(reference)
     guard !topic.name.isInternal else {
       throw Refusal(.permissionDenied, "the topic \(topic.name) belongs to the cluster itself", field: "topic")

@@ -51,7 +51,7 @@ extension Draft {
     let count = wish.partitionCount ?? wish.assignments?.count ?? policy.defaultPartitionCount
     try checkPartitionCount(count, added: count, of: name)
     let partitions = try placed(
-      PlacementWish(
+      PlacementSpec(
         topic: name, partitionCount: count, replicationFactor: wish.replicationFactor, assignments: wish.assignments,
         present: []))
     if validateOnly { triedPartitionCount += count } else { emitTopic(wish.id, name, wish.overrides, partitions) }
@@ -80,7 +80,7 @@ extension Draft {
       throw Refusal(.internal, "\(id) is the id of another topic")
     }
     let partitions = try placed(
-      PlacementWish(
+      PlacementSpec(
         topic: name, partitionCount: policy.consumerOffsetsPartitionCount, replicationFactor: nil, assignments: nil,
         present: []))
     let overrides: [TopicConfigurationKey: String] = [
@@ -100,7 +100,7 @@ extension Draft {
     let results = request.topics.map { reference -> Result<TopicID, Refusal> in
       if let known = done.first(where: { reference.means($0) }) { return .success(known.id) }
       do throws(Refusal) {
-        let topic = try checkUsers(reference)
+        let topic = try checkUserTopic(reference)
         if !request.validateOnly { emit(.topicDeleted(topic.id)) }
         outcomes.append(.init(name: topic.name.description, id: topic.id))
         return .success(topic.id)
@@ -137,7 +137,7 @@ extension Draft {
   }
 
   private mutating func alterTopic(_ change: AlterTopics.Change, validateOnly: Bool) throws(Refusal) -> Topic {
-    let topic = try checkUsers(change.topic)
+    let topic = try checkUserTopic(change.topic)
     let overrides = try checkOverrides(change, of: topic)
     let added = try checkAdded(change, to: topic)
     let moved = try change.replicationFactor.map { factor throws(Refusal) in try targets(for: topic, factor: factor) }
@@ -216,7 +216,7 @@ extension Draft {
     }
     try checkPartitionCount(count, added: count - present, of: topic.name)
     return try placed(
-      PlacementWish(
+      PlacementSpec(
         topic: topic.name, partitionCount: count - present,
         replicationFactor: change.replicationFactor ?? topic.partitions.map(\.targetOrReplicas.count).max(),
         assignments: change.assignments, present: topic.partitions))

@@ -19,12 +19,12 @@ public struct DamagedReplica: Hashable, Sendable {
   /// The broker that holds it.
   public let broker: BrokerID
   /// How far its log reaches.
-  public let end: LogReach
+  public let end: OffsetAndEpoch
   /// True if its log is sound, and only lacks what it had not synced, if anything.
   public let isOnlyUnsynced: Bool
 
   /// Creates a description of a damaged replica.
-  public init(broker: BrokerID, end: LogReach, isOnlyUnsynced: Bool = false) {
+  public init(broker: BrokerID, end: OffsetAndEpoch, isOnlyUnsynced: Bool = false) {
     self.broker = broker
     self.end = end
     self.isOnlyUnsynced = isOnlyUnsynced
@@ -33,7 +33,7 @@ public struct DamagedReplica: Hashable, Sendable {
 
 /// How far a log reaches, ordered by last leader epoch and then by end offset. Of two replicas, the one with the
 /// greater reach holds more of the most recently acknowledged records.
-public struct LogReach: Hashable, Comparable, Sendable {
+public struct OffsetAndEpoch: Hashable, Comparable, Sendable {
   /// The leader epoch of the last batch; nil if the log is empty.
   public let lastEpoch: LeaderEpoch?
   /// The end of the log, exclusive.
@@ -46,10 +46,10 @@ public struct LogReach: Hashable, Comparable, Sendable {
   }
 
   /// The reach of an empty log.
-  public static let nothing = LogReach(lastEpoch: nil, endOffset: .zero)
+  public static let nothing = OffsetAndEpoch(lastEpoch: nil, endOffset: .zero)
 
   /// True if the `left` log reaches less far.
-  public static func < (left: LogReach, right: LogReach) -> Bool {
+  public static func < (left: OffsetAndEpoch, right: OffsetAndEpoch) -> Bool {
     let (one, other) = (left.lastEpoch?.rawValue ?? -1, right.lastEpoch?.rawValue ?? -1)
     return (one, left.endOffset) < (other, right.endOffset)
   }

@@ -8,7 +8,7 @@ extension ActiveShard {
     let key = MemberKey(group: heartbeat.group, member: heartbeat.member)
     switch heartbeat.step {
     case .leave: return try leave(heartbeat)
-    case .leaveForNow: return try leaveForNow(heartbeat)
+    case .leaveTemporarily: return try leaveTemporarily(heartbeat)
     case .join: try join(heartbeat)
     case .stay(let epoch): try stay(heartbeat, epoch)
     }
@@ -158,7 +158,7 @@ extension ActiveShard {
     return farewell(heartbeat)
   }
 
-  private mutating func leaveForNow(_ heartbeat: GroupHeartbeat) throws(Refusal) -> GroupHeartbeat.Reply {
+  private mutating func leaveTemporarily(_ heartbeat: GroupHeartbeat) throws(Refusal) -> GroupHeartbeat.Reply {
     let key = MemberKey(group: heartbeat.group, member: heartbeat.member)
     let member = try checkKnown(heartbeat)
     guard heartbeat.instanceID != nil, member.metadata.instanceID == heartbeat.instanceID else {

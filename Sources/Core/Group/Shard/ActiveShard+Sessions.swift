@@ -27,7 +27,7 @@ extension ActiveShard {
   }
 
   /// Gives every member time for one more heartbeat.
-  mutating func putOffTimeouts(at now: Instant) {
+  mutating func extendTimeouts(at now: Instant) {
     for (id, group) in table.groups.sorted(by: { $0.key < $1.key }) {
       for key in group.memberIDs.map({ MemberKey(group: id, member: $0) }) {
         for kind in [Deadline.session(key), .rebalance(key)] {

@@ -114,7 +114,7 @@ public struct GroupShard: Sendable {
       self.topics = topics
       let isActive = withActive { $0.changeTopics(topics, deleted: deleted, at: now, time: time, into: &effects) }
       if !isActive { self.deleted += deleted }
-    case .resumed: withActive { $0.putOffTimeouts(at: now) }
+    case .resumed: withActive { $0.extendTimeouts(at: now) }
     case .timeElapsed: withActive { $0.timeElapsed(at: now, time: time, into: &effects) }
     }
   }

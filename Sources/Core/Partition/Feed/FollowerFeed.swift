@@ -17,7 +17,7 @@ public struct FollowerFeed: Sendable {
     /// The approximate maximum size of one delivery.
     public var readBytesMax = 1 << 20
     /// The maximum number of bytes in flight.
-    public var underWayBytesMax = 8 << 20
+    public var inFlightBytesMax = 8 << 20
     /// The minimum time between the last message for a partition and one without batches. It gives the next records a
     /// chance to carry the news, even when they arrive one at a time.
     public var newsPause = Duration.milliseconds(20)
@@ -37,7 +37,7 @@ public struct FollowerFeed: Sendable {
     var position: Offset
     var credit: Int
     /// Bytes being read, or sent and not yet returned as credit.
-    var underWay = 0
+    var inFlight = 0
     var news: FeedNews
     var told: FeedNews
     /// The number of records by which the log has grown and that have not yet been exempted from the quota.
@@ -52,7 +52,7 @@ public struct FollowerFeed: Sendable {
     var hasNews: Bool { news.highWatermark != told.highWatermark || news.logStartOffset != told.logStartOffset }
     /// Pending batches will carry the news. Nothing else is sent until the follower holds what was sent before, which
     /// bounds what a hanging follower accumulates.
-    var needsTelling: Bool { hasNews && underWay == 0 }
+    var needsTelling: Bool { hasNews && inFlight == 0 }
 
     /// Returns how many of the bytes only make up for the log's growth, and so are exempt from the quota.
     mutating func spare(records: Int64, bytes: Int) -> Int {
@@ -73,7 +73,7 @@ public struct FollowerFeed: Sendable {
   private var nextRound: Instant?
   /// The earliest time for it.
   private var nextRoundMin = Instant(.min)
-  private var underWay = 0
+  private var inFlight = 0
   private var lastTurn: UInt64 = 0
 
   /// Creates an empty feed.
@@ -111,9 +111,9 @@ public struct FollowerFeed: Sendable {
   private mutating func creditGiven(_ place: TopicPartition, _ bytes: Int) {
     guard var entry = entries[place], bytes > 0 else { return }
     // Bytes still being read have not been sent, so the follower cannot have returned them as credit.
-    let taken = min(bytes, entry.underWay - (entry.reading ?? 0))
-    entry.underWay -= taken
-    underWay -= taken
+    let taken = min(bytes, entry.inFlight - (entry.reading ?? 0))
+    entry.inFlight -= taken
+    inFlight -= taken
     let (credit, overflow) = entry.credit.addingReportingOverflow(bytes)
     entry.credit = overflow ? .max / 2 : credit
     store(entry, for: place)
@@ -129,7 +129,7 @@ public struct FollowerFeed: Sendable {
 
   private mutating func drop(_ place: TopicPartition) {
     guard let entry = entries.removeValue(forKey: place) else { return }
-    underWay -= entry.underWay
+    inFlight -= entry.inFlight
   }
 
   private mutating func sent(
@@ -138,8 +138,8 @@ public struct FollowerFeed: Sendable {
     guard var entry = entries[read.place], entry.turn == read.turn, let reserved = entry.reading.take() else { return }
     let spared = entry.spare(records: nextOffset - read.from, bytes: bytes)
     if entry.news.isCatchingUp { quota.giveBack(reserved - bytes + spared) }
-    entry.underWay += bytes - reserved
-    underWay += bytes - reserved
+    entry.inFlight += bytes - reserved
+    inFlight += bytes - reserved
     entry.credit -= bytes
     if bytes > 0 {
       entry.position = max(entry.position, nextOffset)
@@ -170,10 +170,10 @@ public struct FollowerFeed: Sendable {
   // MARK: Turns
 
   private mutating func takeTurns(_ now: Instant, _ quota: inout ByteQuota, into effects: inout [FeedEffect]) {
-    while underWay < limits.underWayBytesMax, let place = live.popFirst() {
+    while inFlight < limits.inFlightBytesMax, let place = live.popFirst() {
       read(place, .live, into: &effects)
     }
-    while underWay < limits.underWayBytesMax / 2, !catchUp.isEmpty {
+    while inFlight < limits.inFlightBytesMax / 2, !catchUp.isEmpty {
       guard quota.isOpen(at: now) else {
         effects.append(.wake(at: quota.opensAt))
         break
@@ -195,8 +195,8 @@ public struct FollowerFeed: Sendable {
     guard entry.canRead else { return 0 }
     let bytes = min(limits.readBytesMax, entry.credit)
     entry.reading = bytes
-    entry.underWay += bytes
-    underWay += bytes
+    entry.inFlight += bytes
+    inFlight += bytes
     effects.append(.read(FeedRead(place: place, turn: entry.turn, from: entry.position, bytesMax: bytes)))
     return bytes
   }

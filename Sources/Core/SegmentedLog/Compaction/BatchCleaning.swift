@@ -172,10 +172,10 @@ struct BatchCleaning {
   /// not know the producer.
   private func mustStay(_ header: RecordBatchHeader) -> Bool {
     guard let stamp = header.producer else { return false }
-    if let number = stamp.id.writerEpoch { return !lasts.hasWriter(from: number, behind: header.baseOffset) }
+    if let number = stamp.id.writerEpoch { return !lasts.hasWriter(from: number, after: header.baseOffset) }
     guard stamp.baseSequence >= 0, plan.producers.remembers(stamp.id) else { return false }
-    return !lasts.hasBatch(of: stamp.id, behind: header.baseOffset)
-      && !plan.producers.hasBatch(of: stamp.id, behind: header.baseOffset, below: comparedEnd)
+    return !lasts.hasBatch(of: stamp.id, after: header.baseOffset)
+      && !plan.producers.hasBatch(of: stamp.id, after: header.baseOffset, below: comparedEnd)
   }
 }
 
@@ -194,11 +194,11 @@ struct LastBatches {
     }
   }
 
-  func hasBatch(of producer: ProducerID, behind offset: Offset) -> Bool {
+  func hasBatch(of producer: ProducerID, after offset: Offset) -> Bool {
     producers[producer].map { $0 > offset } ?? false
   }
 
-  func hasWriter(from number: Int64, behind offset: Offset) -> Bool {
+  func hasWriter(from number: Int64, after offset: Offset) -> Bool {
     writer.map { $0.number >= number && $0.offset > offset } ?? false
   }
 }
@@ -207,7 +207,7 @@ extension ProducerStates {
   /// False if the producer has been forgotten or never wrote.
   func remembers(_ id: ProducerID) -> Bool { producers[id] != nil }
 
-  func hasBatch(of id: ProducerID, behind offset: Offset, below end: Offset) -> Bool {
+  func hasBatch(of id: ProducerID, after offset: Offset, below end: Offset) -> Bool {
     producers[id]?.batches.contains { $0.baseOffset > offset && $0.lastOffset < end } ?? false
   }
 }

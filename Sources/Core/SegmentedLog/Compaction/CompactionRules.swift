@@ -81,7 +81,7 @@ public struct CleanedState: Hashable, Sendable {
 
   /// Returns an ID for a new segment at `base` that neither a manifest nor a running compaction, with numbers up to
   /// `planned`, can be using. `isTaken` is true if the log has a segment there.
-  mutating func unusedID(_ base: Offset, isTaken: Bool, behind planned: UInt32) -> SegmentID {
+  mutating func unusedID(_ base: Offset, isTaken: Bool, after planned: UInt32) -> SegmentID {
     lastCleaning = max(lastCleaning, planned)
     if lastCleaning > 0 || isTaken { lastCleaning += 1 }
     return SegmentID(base, cleaning: lastCleaning)

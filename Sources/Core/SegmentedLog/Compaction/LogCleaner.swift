@@ -210,7 +210,7 @@ extension SegmentScanner {
       let isKnown = place.offset >= epochs.entries.first?.startOffset ?? .zero
       if isKnown, header.leaderEpoch != epochs.epoch(at: header.baseOffset) {
         finding = "the record batch with offset \(place.offset) states a leader epoch that it was not written in"
-      } else if try isChecksumRight(header, at: place.position) {
+      } else if try isChecksumValid(header, at: place.position) {
         return header
       } else {
         finding = "the checksum of the record batch with offset \(place.offset) is wrong"

@@ -63,16 +63,16 @@ enum PartitionCommands {
         let row = [
           "\(partition.partition)", shown(partition.leader), "\(partition.leaderEpoch)", shown(first), shown(end),
           shown(count), numbersText(partition.replicas), numbersText(partition.inSyncReplicas),
-          state(partition, problems), ScrubWords.text(replicas),
+          state(partition, problems), ScrubText.text(replicas),
         ]
-        table.add(isCompacted ? row + [CompactionWords.text(replicas)] : row)
+        table.add(isCompacted ? row + [CompactionText.text(replicas)] : row)
         values.append(
           .object(
             members(partition) + [
               .init(name: "first_offset", value: JSON(first)), .init(name: "end_offset", value: JSON(end)),
               .init(name: "state", value: .string(state(partition, problems))),
-              .init(name: "compaction", value: CompactionWords.json(replicas)),
-              .init(name: "scrub", value: ScrubWords.json(replicas)),
+              .init(name: "compaction", value: CompactionText.json(replicas)),
+              .init(name: "scrub", value: ScrubText.json(replicas)),
             ]))
       }
       try arguments.show(table: table, json: ["topic": .string(name), "partitions": .array(values)])

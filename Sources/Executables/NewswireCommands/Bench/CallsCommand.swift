@@ -16,13 +16,13 @@ enum CallsCommand {
   private static let kind = CommandOption<Kind>(
     "call", .choice, default: "produce",
     help: "empty: a health check with almost no content; produce: one record in structured form")
-  private static let underWay = CommandOption(
+  private static let inFlight = CommandOption(
     "under-way", .integer(1...10_000), default: "256", help: "number of concurrent calls")
 
   static let command = Command(
     "calls", summary: "measure many concurrent small calls over one connection",
     details: "Calls the first active broker. --records sets the number of calls.",
-    options: table.ofCalls + [kind, underWay],
+    options: table.ofCalls + [kind, inFlight],
     examples: [
       .init("send one record per call", "newswire bench calls --acks 1"),
       .init("make empty calls", "newswire bench calls --call empty"),
@@ -39,12 +39,12 @@ enum CallsCommand {
       defer { loop.stop() }
       let channel = try await channel(client, try ConnectionOptions.configuration(arguments), loop)
       defer { channel.close() }
-      let underWay = arguments.value(underWay)
+      let inFlight = arguments.value(inFlight)
       let results: [BenchResult]
       switch arguments.value(kind) {
       case .empty:
         results = [
-          try await measure("empty call", options, underWay, recordBytes: 0) { plan in
+          try await measure("empty call", options, inFlight, recordBytes: 0) { plan in
             try await CallLoad.run(channel, GrpcHealthV1.Health.check, plan) { _ in GrpcHealthV1.HealthCheckRequest() }
           }
         ]
@@ -52,7 +52,7 @@ enum CallsCommand {
         results = try await options.withTopic(client) { topic in
           let request = produceRequest(topic, options)
           return [
-            try await measure("produce call", options, underWay, recordBytes: options.recordBytes) { plan in
+            try await measure("produce call", options, inFlight, recordBytes: options.recordBytes) { plan in
               try await CallLoad.run(channel, NewswireV1.Broker.produce, plan, request: request)
             }
           ]
@@ -63,18 +63,18 @@ enum CallsCommand {
       let settings =
         options.settings.filter { !ofProducers.contains($0.name) } + [
           .init(name: "call", value: .string(arguments.value(kind).rawValue)),
-          .init(name: "under_way", value: JSON(underWay)),
+          .init(name: "under_way", value: JSON(inFlight)),
         ]
       try BenchReport(results, settings, on: machine, arguments).show(arguments, beside: earlier)
     })
 
   private static func measure(
-    _ name: String, _ options: BenchOptions, _ underWay: Int, recordBytes: Int, _ run: (CallPlan) async throws -> Void
+    _ name: String, _ options: BenchOptions, _ inFlight: Int, recordBytes: Int, _ run: (CallPlan) async throws -> Void
   ) async throws -> BenchResult {
     let recorder = Recorder()
     func plan(_ calls: Int64, until end: Instant) -> CallPlan {
       CallPlan(
-        calls: calls, end: end, underWay: underWay, rate: options.rate, recordBytes: Int64(recordBytes),
+        calls: calls, end: end, inFlight: inFlight, rate: options.rate, recordBytes: Int64(recordBytes),
         recorder: recorder)
     }
     if options.warmUp > 0 { try await run(plan(options.warmUp, until: options.warmUpEnd)) }

@@ -83,7 +83,7 @@ actor Supervisor {
 
   /// Runs a node and restarts it until the cluster is stopped.
   private func keep(_ node: PlannedNode) async {
-    var pace = RestartPace()
+    var pace = RestartBackoff()
     while !isStopping {
       let began = monotonicNow()
       let end: ProcessEnd
@@ -95,7 +95,7 @@ actor Supervisor {
       }
       guard !isStopping else { return }
       let pause = pace.pause(afterLiving: monotonicNow() - began)
-      if !wasReady, end == .exited(2) || pace.youngDeaths >= Self.earlyDeathsMax || !restarts {
+      if !wasReady, end == .exited(2) || pace.earlyExitCount >= Self.earlyDeathsMax || !restarts {
         events.yield(
           .failed("\(node.name) \(end); see its log: \(folder.log(of: node))\n\(folder.lastWords(of: node))"))
         return

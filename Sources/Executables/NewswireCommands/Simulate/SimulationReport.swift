@@ -27,7 +27,7 @@ struct SimulationReport {
       let each = Double(number) / Double(max(totals.histories, 1))
       table.add(name, grouped(Int64(number)), fixed(each, 1))
     }
-    for happening in Happening.allCases { add(happening.rawValue, totals.counts[happening] ?? 0) }
+    for event in CountedEvent.allCases { add(event.rawValue, totals.counts[event] ?? 0) }
     add("faults", totals.faults.values.reduce(0, +))
     for kind in FaultKind.allCases where !kind.isLasting { add("faults: \(kind.rawValue)", totals.faults[kind] ?? 0) }
     let summary =
@@ -73,7 +73,7 @@ struct SimulationReport {
       "steps": .integer(Int64(clamping: totals.steps)), "seconds": .number(outcome.seconds),
       "histories_per_minute": .number(perMinute), "hash": .string(hexadecimal(totals.hash)),
       "counts": .object(
-        Happening.allCases.map { .init(name: $0.key, value: JSON(totals.counts[$0] ?? 0)) }),
+        CountedEvent.allCases.map { .init(name: $0.key, value: JSON(totals.counts[$0] ?? 0)) }),
       "faults": .object(
         FaultKind.allCases.filter { !$0.isLasting }.map {
           .init(name: $0.rawValue, value: JSON(totals.faults[$0] ?? 0))

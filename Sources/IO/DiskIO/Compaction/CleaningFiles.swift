@@ -26,8 +26,8 @@ final class CleaningFiles: CompactionStorage {
     try files.read(file, at: position, into: buffer)
   }
 
-  func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) {
-    try files.readAnew(file, from: position)
+  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
+    try files.invalidateCache(file, from: position)
   }
 
   func create(_ file: LogFile) throws(LogFailure) {

@@ -135,7 +135,7 @@ public final class Compactor: Sendable {
       }
       if monotonicNow() - told > Self.progressEvery {
         told = monotonicNow()
-        log.execute { [run] log in log.compactionGoesOn(run) }
+        log.execute { [run] log in log.compactionProgressed(run) }
       }
       rest(pace.rest(after: cleaner.progress.readBytes + cleaner.progress.writtenBytes), unless: work.breakOff)
     }

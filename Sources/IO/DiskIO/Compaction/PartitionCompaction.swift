@@ -62,7 +62,7 @@ struct CompactionTrack {
   /// True from the request until the run has ended.
   var isAskedFor = false
   /// True if retention was due during a run.
-  var hasPutOffRetention = false
+  var hasDeferredRetention = false
   /// Cancels the current run; nil if there is none.
   var breakOff: Latch?
   /// The log's layout as the run last saw it. If it has changed otherwise, the segments that the run reads may be gone.
@@ -89,7 +89,7 @@ extension PartitionLog {
   public var compactionRun: CompactionRun? { compaction.run }
 
   /// True if `applyRetention` met a compaction. It should be called again before the next one.
-  public var hasPutOffRetention: Bool { compaction.hasPutOffRetention }
+  public var hasDeferredRetention: Bool { compaction.hasDeferredRetention }
 
   /// How far the log has been compacted.
   public var cleaned: CleanedState { log.cleaned }
@@ -133,17 +133,17 @@ extension PartitionLog {
       decide({ $0.swap(in: segment, tombstonesEnd: tombstonesEnd, into: &$1) })
     else { return false }
     compaction.layout = log.layout
-    compactionGoesOn(run)
+    compactionProgressed(run)
     return true
   }
 
   func finish(_ pass: CleanedPass, _ run: CompactionRun) -> Bool {
     guard decide({ $0.finish(pass, into: &$1) }) else { return false }
-    compactionGoesOn(run)
+    compactionProgressed(run)
     return true
   }
 
-  func compactionGoesOn(_ run: CompactionRun) {
+  func compactionProgressed(_ run: CompactionRun) {
     guard let known = compaction.run, known.startedAt == run.startedAt, known.endedAt == nil else { return }
     // The compactor's copy lacks what `beginPass` has added.
     var run = run
@@ -152,7 +152,7 @@ extension PartitionLog {
   }
 
   func compactionEnded(_ run: CompactionRun, _ failure: LogFailure?) {
-    compactionGoesOn(run)
+    compactionProgressed(run)
     compaction.isAskedFor = false
     let wasUnderWay = compaction.breakOff.take() != nil
     if wasUnderWay, compaction.layout == log.layout, case .open = log.state {

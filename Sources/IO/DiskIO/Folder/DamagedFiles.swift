@@ -17,7 +17,7 @@ private struct DamagedFiles: LogStorage {
   }
 
   /// Only recovery needs it, which these files never see again.
-  func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) { throw .closed }
+  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) { throw .closed }
 }
 
 extension PartitionLog {

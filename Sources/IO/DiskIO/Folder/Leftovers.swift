@@ -59,8 +59,8 @@ struct OpeningFiles: LogStorage {
     return try DiskReading(files: files, memory: others.memory).read(file, at: position, into: buffer)
   }
 
-  func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) {
-    guard others?.leftovers.areDurable == true else { return try files.readAnew(file, from: position) }
+  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
+    guard others?.leftovers.areDurable == true else { return try files.invalidateCache(file, from: position) }
     try files.forgetCached(file, from: position)
   }
 }

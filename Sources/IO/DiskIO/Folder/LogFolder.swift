@@ -108,7 +108,7 @@ public final class LogFolder: Sendable {
     for name in try SystemCalls.names(in: path) where name.hasSuffix(Self.deletedSuffix) {
       try? SystemCalls.removeFolder(path + "/" + name)
     }
-    try takeBackUnknown()
+    try restoreUnknown()
     try removeEmpty()
     try listed.read(with: try Self.partitions(in: path))
     try JournalReplay.run(in: path)
@@ -116,7 +116,7 @@ public final class LogFolder: Sendable {
   }
 
   /// Takes back replicas that were put aside, because the metadata may be complete again.
-  private func takeBackUnknown() throws(LogFailure) {
+  private func restoreUnknown() throws(LogFailure) {
     for name in try SystemCalls.names(in: path) where name.hasSuffix(Self.unknownSuffix) {
       let (aside, folder) = (path + "/" + name, path + "/" + name.dropLast(Self.unknownSuffix.count))
       guard try SystemCalls.size(folder) == nil else { continue }
@@ -148,7 +148,7 @@ public final class LogFolder: Sendable {
   }
 
   /// Deletes replicas that were put aside more than a week ago: damaged ones, and those unknown to the metadata.
-  public func removeOldAside() throws(LogFailure) {
+  public func removeExpiredSetAside() throws(LogFailure) {
     for name in try SystemCalls.names(in: path)
     where [Self.damagedSuffix, Self.unknownSuffix].contains(where: name.hasSuffix) {
       let folder = path + "/" + name
@@ -227,13 +227,13 @@ public final class LogFolder: Sendable {
   public var hasReserve: Bool { cache.reserve.isKept }
 
   /// Frees the reserve for the next write.
-  public func giveReserve() { cache.reserve.give() }
+  public func releaseReserve() { cache.reserve.give() }
 
   /// Restores the reserve.
-  public func keepReserve() { cache.reserve.keep() }
+  public func restoreReserve() { cache.reserve.keep() }
 
   /// For how many calls in a row a write or sync has been under way; 0 if there is none. Does not access the disk.
-  public func lookForStuckWrite() -> Int { cache.progress.look() }
+  public func checkForStuckWrite() -> Int { cache.progress.look() }
 
   /// True if a journal has rotted, so that logs may lack their last synced batches. Lasts until `confirm`.
   public var hasLostWrites: Bool { JournalReplay.hasNotedLoss(in: path) }
@@ -355,19 +355,19 @@ public final class LogFolder: Sendable {
   public func quarantine(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
     if try SystemCalls.size(folder) != nil { try SystemCalls.setModified(folder, time(nil)) }
-    try putAside(partition, Self.damagedSuffix)
+    try setAside(partition, Self.damagedSuffix)
   }
 
   /// Puts aside a replica that the metadata does not place here. It was deleted or moved while the broker was away, or
   /// the metadata is older than the replica. It gets another chance at each start, and is kept for a week.
-  public func putAsideUnknown(_ partition: TopicPartition) throws(LogFailure) {
+  public func setAsideUnknown(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
     let since = asideSince.withLock { $0.removeValue(forKey: folder) } ?? time(nil)
     try SystemCalls.setModified(folder, since)
-    try putAside(partition, Self.unknownSuffix)
+    try setAside(partition, Self.unknownSuffix)
   }
 
-  private func putAside(_ partition: TopicPartition, _ suffix: String) throws(LogFailure) {
+  private func setAside(_ partition: TopicPartition, _ suffix: String) throws(LogFailure) {
     let folder = path + "/" + partition.description
     listed.remove(partition)
     guard try SystemCalls.size(folder) != nil else { return }

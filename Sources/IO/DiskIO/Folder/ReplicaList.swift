@@ -31,7 +31,7 @@ final class ReplicaList: Sendable {
     writtenCount.store(bytes.map { $0 == Self.encode(listed) } == false ? -1 : listed.count, ordering: .relaxed)
     do throws(LogFailure) { try add(present) } catch {
       // On a full disk, the next start tries again.
-      guard error.isPassing else { throw error }
+      guard error.isTransient else { throw error }
       replicas.withLock { $0.formUnion(present) }
     }
   }

@@ -24,12 +24,12 @@ final class Journal: Sendable {
     let path: String
     var file: FileReference?
     /// The same file, opened for direct I/O.
-    var pastCache: FileReference?
-    var canPassCache = true
+    var directIO: FileReference?
+    var supportsDirectIO = true
     /// `short` means that the disk has no space to spare for the whole file.
     var length = Length.growing
     /// How large the file may become, considering the disk's free space.
-    var bytesMax = Journal.turnBytes.lowerBound
+    var bytesMax = Journal.rotationBytes.lowerBound
     /// Random, so that neither a client's records nor a flipped bit can name it.
     var epoch = UInt64.random(in: .min ... .max)
     /// The position of the next group.
@@ -42,12 +42,12 @@ final class Journal: Sendable {
     var link = LinkWatch()
 
     /// The size at which the other file should take over, if it covers so many logs.
-    func turnBytes(for logs: Int) -> Int {
-      min(max(logs * Journal.turnBytesPerLog, Journal.turnBytes.lowerBound), bytesMax)
+    func rotationBytes(for logs: Int) -> Int {
+      min(max(logs * Journal.turnBytesPerLog, Journal.rotationBytes.lowerBound), bytesMax)
     }
 
     /// True if the other file should take over before `size` more bytes are written.
-    func isFull(before size: Int) -> Bool { end + size > turnBytes(for: covered.places.count) }
+    func isFull(before size: Int) -> Bool { end + size > rotationBytes(for: covered.places.count) }
   }
 
   private struct State {
@@ -76,7 +76,7 @@ final class Journal: Sendable {
   }
 
   /// The size at which the other file takes over. The least is allocated ahead.
-  private static let turnBytes = (8 << 20)...(64 << 20)
+  private static let rotationBytes = (8 << 20)...(64 << 20)
   /// Each turn costs a write to every log that it covers, however little that has got. So turns last longer with more logs.
   private static let turnBytesPerLog = 64 << 10
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
@@ -141,8 +141,8 @@ final class Journal: Sendable {
         return .success(())
       } catch {
         // Out of space or descriptors: the logs' own files can still be synced.
-        if error.isPassing {
-          state.halves[state.current].bytesMax = Self.turnBytes.lowerBound
+        if error.isTransient {
+          state.halves[state.current].bytesMax = Self.rotationBytes.lowerBound
           return nil
         }
         state.failure = error
@@ -172,7 +172,7 @@ final class Journal: Sendable {
     let bytes = memory.room(size)
     JournalGroup.lay(pieces, epoch: half.epoch, in: bytes)
     let (path, end) = (half.path, half.end)
-    let isWritten = try writePastCache(UnsafeRawBufferPointer(bytes), to: &half)
+    let isWritten = try writeWithDirectIO(UnsafeRawBufferPointer(bytes), to: &half)
     try file.withDescriptor { (descriptor) throws(LogFailure) in
       if !isWritten { try SystemCalls.write(descriptor, UnsafeRawBufferPointer(bytes), at: end, file: path) }
       try SystemCalls.syncData(descriptor, file: path)
@@ -184,22 +184,22 @@ final class Journal: Sendable {
 
   /// Writes a group with direct I/O, which saves a copy and the page cache's bookkeeping. Returns false if that does not
   /// work here.
-  private func writePastCache(_ bytes: UnsafeRawBufferPointer, to half: inout Half) throws(LogFailure) -> Bool {
+  private func writeWithDirectIO(_ bytes: UnsafeRawBufferPointer, to half: inout Half) throws(LogFailure) -> Bool {
     let (path, end) = (half.path, half.end)
-    guard half.length == .whole, half.canPassCache else { return false }
+    guard half.length == .whole, half.supportsDirectIO else { return false }
     do throws(LogFailure) {
       let file =
-        if let open = half.pastCache { open } else {
-          FileReference(descriptor: try SystemCalls.open(path, flags: O_CREAT | SystemCalls.pastCache)) { close($0) }
+        if let open = half.directIO { open } else {
+          FileReference(descriptor: try SystemCalls.open(path, flags: O_CREAT | SystemCalls.directIO)) { close($0) }
         }
-      half.pastCache = file
+      half.directIO = file
       try file.withDescriptor { (descriptor) throws(LogFailure) in
         try SystemCalls.write(descriptor, bytes, at: end, file: path)
       }
       return true
     } catch {
       guard error.refusesDirectIO else { throw error }
-      half.canPassCache = false
+      half.supportsDirectIO = false
       return false
     }
   }
@@ -242,7 +242,7 @@ final class Journal: Sendable {
   /// Syncs the logs' own files, so that this file is no longer needed, and clears it.
   private func settle(_ half: Int, _ epoch: UInt64) {
     do throws(LogFailure) { try syncLogs(of: half) } catch { return fail(error) }
-    let bytesMax = max((try? room()) ?? 0, Self.turnBytes.lowerBound)
+    let bytesMax = max((try? room()) ?? 0, Self.rotationBytes.lowerBound)
     let path = state.withLock { state -> String? in
       guard state.failure == nil, state.halves[half].epoch == epoch else { return nil }
       if state.halves[half].length == .whole { state.halves[half].bytesMax = bytesMax }
@@ -262,19 +262,19 @@ final class Journal: Sendable {
         logs.withLock { [places = state.halves[1 - half].covered.places] in $0 = Set(places.map(\.partition)) }
       }
     } catch {
-      if !error.isPassing { fail(error) }
+      if !error.isTransient { fail(error) }
     }
   }
 
   /// Makes the logs' own files durable: a few at a time, as long as that will end well before the other file is full.
   private func syncLogs(of half: Int) throws(LogFailure) {
     let (covered, bytes) = state.withLock { ($0.halves[half].covered, $0.halves[half].end) }
-    let nextBytes = state.withLock { $0.halves[1 - half].turnBytes(for: covered.places.count) }
+    let nextBytes = state.withLock { $0.halves[1 - half].rotationBytes(for: covered.places.count) }
     func isNextFilled(below fraction: Double) -> Bool {
       state.withLock { !$0.isOver && Double($0.halves[1 - half].end) < fraction * Double(nextBytes) }
     }
     guard try !covered.syncEach(in: folder, while: { done in isNextFilled(below: 0.1 + 0.7 * done) }) else { return }
-    if bytes > Self.turnBytes.lowerBound { try covered.writeBack(bytes, in: folder) { isNextFilled(below: 0.8) } }
+    if bytes > Self.rotationBytes.lowerBound { try covered.writeBack(bytes, in: folder) { isNextFilled(below: 0.8) } }
     try SystemCalls.syncDisk(descriptors.settling, folder: folder)
   }
 
@@ -288,12 +288,12 @@ final class Journal: Sendable {
 
   /// How large a file may become now: it takes at most a hundredth of the free space.
   private func room() throws(LogFailure) -> Int {
-    min(try SystemCalls.space(of: folder).free / 100, Self.turnBytes.upperBound)
+    min(try SystemCalls.space(of: folder).free / 100, Self.rotationBytes.upperBound)
   }
 
   private func lengthen(_ half: Int, _ path: String) {
     let outcome = Result { () throws(LogFailure) in
-      let (room, length) = (try room(), Self.turnBytes.lowerBound)
+      let (room, length) = (try room(), Self.rotationBytes.lowerBound)
       guard room > length else { return (Length.short, length) }
       // A separate descriptor, so that a thread clearing the file meanwhile also sees write-back errors.
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
@@ -313,7 +313,7 @@ final class Journal: Sendable {
         (state.halves[half].length, state.halves[half].bytesMax) = (length, bytesMax)
       case .failure(let failure):
         state.halves[half].length = .short
-        if !failure.isPassing { state.failure = failure }
+        if !failure.isTransient { state.failure = failure }
       }
     }
   }
@@ -339,7 +339,7 @@ final class Journal: Sendable {
         begin(&state.halves[index])
       }
     } catch {
-      if !error.isPassing { state.failure = error }
+      if !error.isTransient { state.failure = error }
       throw error
     }
   }
@@ -360,7 +360,7 @@ final class Journal: Sendable {
       // Only one sector changes, so that this cannot be torn.
       try SystemCalls.write(descriptor, Array(empty[..<JournalGroup.headBytes]), at: 0, file: path)
     } catch {
-      guard error.isPassing else { throw error }
+      guard error.isTransient else { throw error }
       try SystemCalls.cut(descriptor, to: 0, file: path)
     }
     try SystemCalls.syncData(descriptor, file: path)

@@ -30,7 +30,7 @@ enum JournalReplay {
 
   /// What is wrong with a journal's file.
   private struct Findings {
-    var hasRotted = false
+    var isCorrupt = false
     /// True if a piece would have left a hole, with which its log could not be opened at all.
     var hasSkipped = false
   }
@@ -43,7 +43,7 @@ enum JournalReplay {
     // A log may have pieces in both files of a journal, and nothing says which is older.
     if findings.contains(where: \.hasSkipped) { findings = try replayAll() }
     // A piece that still finds no place proves that synced bytes before it are gone.
-    guard findings.contains(where: { $0.hasRotted || $0.hasSkipped }) else { return }
+    guard findings.contains(where: { $0.isCorrupt || $0.hasSkipped }) else { return }
     close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT))
   }
 
@@ -52,9 +52,9 @@ enum JournalReplay {
     guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return Findings() }
     let outcome = bytes.withUnsafeBytes { bytes in
       var runs: [JournalPlace: [Run]] = [:]
-      let hasRotted = forEachPiece(in: bytes) { runs[$1, default: []].add($0, at: $2) }
+      let isCorrupt = forEachPiece(in: bytes) { runs[$1, default: []].add($0, at: $2) }
       return Result { () throws(LogFailure) in
-        var findings = Findings(hasRotted: hasRotted)
+        var findings = Findings(isCorrupt: isCorrupt)
         for (place, runs) in runs where try !write(runs, to: place, in: folder) { findings.hasSkipped = true }
         return findings
       }
@@ -70,12 +70,12 @@ enum JournalReplay {
     let isHeadLost = !JournalGroup.hasHead(bytes)
     var position = 0
     var intactEnd = 0
-    var hasRotted = false
+    var isCorrupt = false
     while position < bytes.count {
       let rest = bytes.part(position..<bytes.count)
       let group = JournalGroup(rest)
       // Only the last group can be unfinished. Epochs are random, so one that is nearly the same has rotted itself.
-      if let group, position > intactEnd, isHeadLost || (group.epoch ^ epoch).nonzeroBitCount <= 8 { hasRotted = true }
+      if let group, position > intactEnd, isHeadLost || (group.epoch ^ epoch).nonzeroBitCount <= 8 { isCorrupt = true }
       // The bit that has spoiled the first group may be one of its epoch.
       if let group, intactEnd == 0, epoch != 0, (group.epoch ^ epoch).nonzeroBitCount == 1 { epoch = group.epoch }
       // A sector of zeros names epoch 0, and so can a record that poses as a group.
@@ -87,7 +87,7 @@ enum JournalReplay {
       position += group.size
       intactEnd = position
     }
-    return hasRotted
+    return isCorrupt
   }
 
   /// Returns false if a run has been left out, because it lies beyond the file's end.
@@ -110,7 +110,7 @@ enum JournalReplay {
   }
 }
 
-/// Pieces that lie one behind the other in a log's file.
+/// Pieces that lie one after the other in a log's file.
 private struct Run {
   let position: Int
   var bytes = WriteParts()

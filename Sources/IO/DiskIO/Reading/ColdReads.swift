@@ -9,7 +9,7 @@ struct ColdReads {
     /// The end of the last read that had to go to the disk.
     var coldEnd: Int
     /// Everything before this position has been evicted.
-    var givenUpEnd: Int
+    var evictedEnd: Int
   }
 
   /// How much a reader may skip within a run.
@@ -46,7 +46,7 @@ struct ColdReads {
     guard let index = runs.firstIndex(where: { goesOn($0, range) }) else {
       guard isCold else { return nil }
       if runs.count == runsPerFileMax { runs.removeFirst() }
-      runs.append(Run(end: range.upperBound, coldEnd: range.upperBound, givenUpEnd: range.lowerBound))
+      runs.append(Run(end: range.upperBound, coldEnd: range.upperBound, evictedEnd: range.lowerBound))
       return nil
     }
     var isCold = isCold
@@ -59,10 +59,10 @@ struct ColdReads {
     }
     runs[index].end = range.upperBound
     if isCold { runs[index].coldEnd = range.upperBound }
-    let start = runs[index].givenUpEnd
+    let start = runs[index].evictedEnd
     let end = range.upperBound - Self.keptBytes
     guard end - start >= Self.stepBytes else { return nil }
-    runs[index].givenUpEnd = end
+    runs[index].evictedEnd = end
     return start..<end
   }
 

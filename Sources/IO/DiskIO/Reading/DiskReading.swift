@@ -12,12 +12,12 @@ struct DiskReading: LogStorage {
 
   func size(of file: LogFile) throws(LogFailure) -> Int? { try files.size(of: file) }
 
-  func readAnew(_ file: LogFile, from position: Int) throws(LogFailure) {
-    try files.readAnew(file, from: position)
+  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
+    try files.invalidateCache(file, from: position)
   }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
-    guard let direct = try files.openPastCache(file) else {
+    guard let direct = try files.openForDirectIO(file) else {
       return try files.read(file, at: position, into: buffer)
     }
     var done = 0

@@ -26,12 +26,12 @@ public struct LogRead: Sendable {
     next = found.next
   }
 
-  /// Reads and verifies the batches of `search`, as `BatchLookUp.read` does.
+  /// Reads and verifies the batches of `search`, as `BatchLookup.read` does.
   ///
   /// They are sent from `room`. Without one, they are verified in `scratch`, and copied or read from `file` again when they
   /// are sent.
   fileprivate init?(
-    _ search: BatchLookUp, of file: FileReference, into room: ByteSlice?, or scratch: @autoclosure () -> ByteSlice,
+    _ search: BatchLookup, of file: FileReference, into room: ByteSlice?, or scratch: @autoclosure () -> ByteSlice,
     from source: (Int, UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
   ) throws(LogFailure) {
     let memory = room ?? scratch()
@@ -110,13 +110,13 @@ extension LogFailure {
 }
 
 /// The immediate answer to a read.
-public enum LogReadAnswer: Sendable {
+public enum LogReadResult: Sendable {
   /// There are no records below the limit yet.
   case nothing
   /// The batches that were found.
   case read(LogRead)
   /// The disk has to be searched: pass this to `PartitionLog.look(up:)`.
-  case lookUp(BatchLookUp)
+  case lookUp(BatchLookup)
   /// The offset is not in the log, which contains this range.
   case outOfRange(Range<Offset>)
 }
@@ -129,13 +129,13 @@ private struct LookedUp {
   let isCold: Bool
   let isIndexWrong: Bool
 
-  init(_ search: BatchLookUp, in files: PartitionFiles, readingInto room: ByteSlice?) throws(LogFailure) {
+  init(_ search: BatchLookup, in files: PartitionFiles, readingInto room: ByteSlice?) throws(LogFailure) {
     let segment = LogFile.records(search.segment.id)
     let file = try files.open(segment)
     self.file = file
     let search = try search.located(on: files) ?? search
     isCold = search.range.map { !SystemCalls.isInMemory(FileRange(file, $0)) } ?? false
-    func verify(_ search: BatchLookUp) throws(LogFailure) -> LogRead? {
+    func verify(_ search: BatchLookup) throws(LogFailure) -> LogRead? {
       guard let count = search.range?.count else { return nil }
       let scratchBytes = max(count, ReadBuffers.bufferBytes)
       return try LogRead(
@@ -169,7 +169,7 @@ extension PartitionLog {
   public func read(
     from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, by reader: LogReader = .consumer,
     check: ReadCheck = .none
-  ) throws(LogFailure) -> LogReadAnswer {
+  ) throws(LogFailure) -> LogReadResult {
     let deleted = reader == .follower
     let plan = inPlace(&log) {
       $0.read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, deleted: deleted, checked: check == .lookUp)
@@ -204,7 +204,7 @@ extension PartitionLog {
   }
 
   /// Does the work of a lookup on the loop, if `bytes` are in the page cache and begin with intact batches.
-  private func readAtOnce(_ search: BatchLookUp, in bytes: Range<Int>?, areOld: Bool) -> LogReadAnswer {
+  private func readAtOnce(_ search: BatchLookup, in bytes: Range<Int>?, areOld: Bool) -> LogReadResult {
     guard let bytes, bytes.count <= ReadBuffers.bufferBytes, let file = files.opened(.records(search.segment.id)),
       SystemCalls.isInMemory(FileRange(file, bytes))
     else { return .lookUp(search) }
@@ -227,12 +227,12 @@ extension PartitionLog {
     let end = read.next.position
     let key = files.key(.records(end.segment))
     let left = threads.gathering.value.coldReads.note(key, read.position..<end.position, isCold: isCold) { place in
-      let isBehindEnd = end.segment == log.end.segment && place >= log.end.position
-      return isBehindEnd || SystemCalls.isInMemory(FileRange(file: file, offset: place, count: 1))
+      let isAtOrPastEnd = end.segment == log.end.segment && place >= log.end.position
+      return isAtOrPastEnd || SystemCalls.isInMemory(FileRange(file: file, offset: place, count: 1))
     }
     if let left {
       look { _ in
-        SystemCalls.letGoOfCached(file, left)
+        SystemCalls.evictFromPageCache(file, left)
       } completion: { _ in
       }
     }
@@ -257,7 +257,7 @@ extension PartitionLog {
   /// The batches' checksums have been verified, and the batches are in memory or the page cache afterwards. Fails with
   /// `closed` if `givenUp` is set before its turn.
   public func look(
-    up search: BatchLookUp, unless givenUp: Latch? = nil, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
+    up search: BatchLookup, unless givenUp: Latch? = nil, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     let layout = log.layout
     let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
@@ -271,7 +271,7 @@ extension PartitionLog {
       if let room { buffers.shrink(room, to: (try? result.get())?.read?.batches.slice?.count ?? 0) }
       switch (result, self) {
       case (.success(let found), let self?):
-        if found.isIndexWrong { self.mendIndexes(of: search.segment.id) }
+        if found.isIndexWrong { self.repairIndexes(of: search.segment.id) }
         completion(.success(found.read.map { self.noted($0, from: found.file, isCold: found.isCold) }))
       // The segment may have been removed in the meantime, or replaced by a compacted one.
       case (.failure, let self?) where layout != self.log.layout && !self.isClosing:
@@ -282,7 +282,7 @@ extension PartitionLog {
   }
 
   private func lookAgain(
-    _ search: BatchLookUp, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
+    _ search: BatchLookup, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     do throws(LogFailure) {
       switch try read(from: search.offset, bytesMax: search.bytesMax, below: search.limit, by: .passing, check: .lookUp)
@@ -298,12 +298,12 @@ extension PartitionLog {
   /// Reads from `offset` on, searching the disk if necessary. Calls back immediately if that is not needed.
   public func read(
     from offset: Offset, bytesMax: Int, below limit: Offset, hint: BatchPlace? = nil, by reader: LogReader = .consumer,
-    check: ReadCheck = .none, completion: @escaping (Result<LogReadAnswer, LogFailure>) -> Void
+    check: ReadCheck = .none, completion: @escaping (Result<LogReadResult, LogFailure>) -> Void
   ) {
     do {
       let answer = try read(from: offset, bytesMax: bytesMax, below: limit, hint: hint, by: reader, check: check)
       guard case .lookUp(let search) = answer else { return completion(.success(answer)) }
-      look(up: search) { completion($0.map { $0.map(LogReadAnswer.read) ?? .nothing }) }
+      look(up: search) { completion($0.map { $0.map(LogReadResult.read) ?? .nothing }) }
     } catch { completion(.failure(error)) }
   }
 
@@ -317,7 +317,7 @@ extension PartitionLog {
     var layout = log.layout
     inTurn(unless: givenUp) { [self, decompressor] finish in
       // A search lists its segments, which takes too much memory to do for all that wait.
-      guard let search = log.timeLookUp(timestamp, below: limit) else { return finish(.success(nil)) }
+      guard let search = log.timeLookup(timestamp, below: limit) else { return finish(.success(nil)) }
       layout = log.layout
       look(
         { (files) throws(LogFailure) in try search.perform(on: files, decompressor: decompressor) }, completion: finish)
@@ -342,10 +342,10 @@ extension PartitionLog {
     let earlier = facts.filter { $0.offsets.upperBound <= limit }.compactMap(\.newest).max()
     // A segment that begins at the limit may not have files yet.
     guard !facts.contains(where: { $0.offsets.lowerBound == limit }) else { return find(earlier) }
-    let (search, layout) = (log.cutLookUp(to: limit), log.layout)
+    let (search, layout) = (log.truncationLookup(to: limit), log.layout)
     inTurn(unless: givenUp) { [self] in
       look(search.perform, completion: $0)
-    } completion: { [self] (result: Result<CutPoint, LogFailure>) in
+    } completion: { [self] (result: Result<TruncationPoint, LogFailure>) in
       switch result {
       case .success(let point): find([earlier, point.newest?.timestamp].compactMap(\.self).max())
       case .failure where layout != log.layout: self.newest(below: limit, unless: givenUp, completion: completion)
@@ -370,9 +370,9 @@ extension PartitionLog {
   /// The next part of the log to scrub, after `place` or from the start; nil at the end of the log. A `suspect` that
   /// was found damaged comes first, if it is still part of this log.
   public func check(
-    behind place: SegmentCheck.CheckedPlace?, suspect: SegmentCheck? = nil, bytesMax: Int
+    after place: SegmentCheck.CheckedPlace?, suspect: SegmentCheck? = nil, bytesMax: Int
   ) -> SegmentCheck? {
-    log.check(behind: place, suspect: suspect, bytesMax: bytesMax)
+    log.check(after: place, suspect: suspect, bytesMax: bytesMax)
   }
 
   /// Checks of only the indexes, for the segments that begin in `offsets`.
@@ -390,10 +390,10 @@ extension PartitionLog {
         guard outcome.indexes != .fine else { return completion(result) }
         // The indexes may have been removed with their segment.
         guard let self, log.stillHolds(check) else { return completion(.failure(.closed)) }
-        mendIndexes(of: check.segment.id)
+        repairIndexes(of: check.segment.id)
         return completion(result)
       }
-      guard let self, log.state.isLasting, log.stillHolds(check) else { return completion(.failure(.closed)) }
+      guard let self, log.state.isUsable, log.stillHolds(check) else { return completion(.failure(.closed)) }
       completion(result)
     }
   }
@@ -422,7 +422,7 @@ extension PartitionLog {
   }
 
   /// Rebuilds a segment's indexes. If it is the active segment, it is closed first.
-  private func mendIndexes(of segment: SegmentID) {
+  private func repairIndexes(of segment: SegmentID) {
     decide { $0.closeSegment(segment, now: wallClock(), into: &$1) }
     afterWrites { [weak self] result in
       if case .success = result { self?.rebuildIndexes(of: segment) }

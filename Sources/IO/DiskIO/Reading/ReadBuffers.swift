@@ -2,7 +2,7 @@ internal import Bytes
 
 /// Memory in which batches are verified, and from which they are sent. Belongs to a loop.
 ///
-/// Reads lie one behind the other in a few buffers. A buffer is used again once nothing refers to it, and slow readers can
+/// Reads lie one after the other in a few buffers. A buffer is used again once nothing refers to it, and slow readers can
 /// hold no more than all of them.
 final class ReadBuffers {
   /// More than a reader usually gets.
@@ -30,7 +30,7 @@ final class ReadBuffers {
     return room
   }
 
-  /// Takes back all but the first `count` bytes of `room`, unless more has been taken behind it.
+  /// Takes back all but the first `count` bytes of `room`, unless more has been taken after it.
   func shrink(_ room: ByteSlice, to count: Int) {
     let index = buffers.firstIndex { $0.storage === room.storage && $0.used == room.offset + room.count }
     if let index { buffers[index].used = room.offset + count }

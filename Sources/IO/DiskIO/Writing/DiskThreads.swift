@@ -29,7 +29,7 @@ public final class DiskThreads: Sendable {
     /// The folders whose logs have operations to hand over.
     var folders: [FolderThreads] = []
     /// Memory for stamped batch headers.
-    let heads = ByteCutter()
+    let heads = ChunkAllocator()
     /// Memory for batches that are verified and then sent. Readers of old records hold theirs for longer, which must not
     /// cost those of new ones.
     let sendable = (new: ReadBuffers(countMax: 4), old: ReadBuffers(countMax: 6))

@@ -33,7 +33,7 @@ final class GroupCommit {
     if mustSync {
       for writer in writers { writer.wantSync() }
       // Some do not wait for a sync.
-      for handover in group { handover.tellsWritten = true }
+      for handover in group { handover.reportsWrites = true }
     }
     let bytes = writers.reduce(0) { $0 + $1.bytesToSync }
     if !mustSync, isScattered(bytes) {
@@ -56,7 +56,7 @@ final class GroupCommit {
       sync.watch(writer.files)
       sync.keepJournal(writer.files)
       if writer.beginGroup(runs) { writers.append(writer) }
-      writer.passing = handover.passesCache ? memory : nil
+      writer.directIOBuffer = handover.bypassesCache ? memory : nil
       writer.perform(handover.operations)
     }
     sync.passAllStops(of: writers)
@@ -123,7 +123,7 @@ final class GroupCommit {
 
   /// Notes writes that still wait for their sync, if the log wants to know.
   private func noteWritten(_ handover: Handover) {
-    guard handover.tellsWritten, handover.writer.wantsSync else { return }
+    guard handover.reportsWrites, handover.writer.wantsSync else { return }
     handover.writer.takeOutcomes(into: &handover.written)
     if !handover.written.isEmpty { unsent.append(.written(handover)) }
   }

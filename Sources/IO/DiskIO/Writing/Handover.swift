@@ -13,9 +13,9 @@ final class Handover: @unchecked Sendable {
   /// The size of the batches in `operations`.
   var sizeInBytes = 0
   /// True if the log wants to know of its writes before they are synced.
-  var tellsWritten = false
+  var reportsWrites = false
   /// True if large writes may bypass the page cache.
-  var passesCache = false
+  var bypassesCache = false
   /// The outcomes before the sync, if the log wants to know them. The loop may read them while the sync goes on.
   var written: [DiskOutcome] = []
   /// All other outcomes.

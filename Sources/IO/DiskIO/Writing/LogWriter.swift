@@ -54,13 +54,13 @@ struct WriterStop {
 final class LogWriter: @unchecked Sendable {
   let files: PartitionFiles
   /// The buffer for large writes that bypass the page cache; nil if writes should be cached.
-  var passing: AlignedMemory?
+  var directIOBuffer: AlignedMemory?
   /// The writer is back once the `SyncThread` has finished so many handovers. Only the writing thread uses this.
   var lentUntil = 0
   /// The thread's runs, while it works on a group that includes this log.
   private var runs: WriteRuns?
   /// The group's writes not yet covered by a sync; nil if there are earlier ones as well.
-  private(set) var recent: Handful<JournalPiece>?
+  private(set) var recent: SmallArray<JournalPiece>?
   /// Events for the log, to be taken by the writer's thread.
   private(set) var outcomes: [DiskOutcome] = []
   private var refusedGeneration: UInt32?
@@ -107,7 +107,7 @@ final class LogWriter: @unchecked Sendable {
   }
 
   /// True if nothing is left to do, and there is no state that later operations depend on.
-  var isAtRest: Bool {
+  var isQuiescent: Bool {
     unsynced == nil && refusedGeneration == nil && run == nil && wantedSync == nil && ahead.isEmpty && stop == nil
       && outcomes.isEmpty
   }
@@ -116,7 +116,7 @@ final class LogWriter: @unchecked Sendable {
   func beginGroup(_ runs: WriteRuns) -> Bool {
     guard self.runs == nil else { return false }
     self.runs = runs
-    recent = unsynced == nil ? Handful.none : nil
+    recent = unsynced == nil ? SmallArray.none : nil
     return true
   }
 
@@ -225,7 +225,7 @@ final class LogWriter: @unchecked Sendable {
   func writeManifest() -> Bool {
     guard case .manifest(_, let bytes) = stop?.matter else { return false }
     return attemptStep { () throws(LogFailure) in
-      try SystemCalls.writeBeside(LogFile.manifest.name, in: self.files.path, bytes)
+      try SystemCalls.writeTemporary(LogFile.manifest.name, in: self.files.path, bytes)
     }
   }
 
@@ -238,7 +238,7 @@ final class LogWriter: @unchecked Sendable {
     let keepsOld = areFrequent && !checkpoint.isClean && files.reserve.isKept
     return attemptStep { () throws(LogFailure) in
       try whole.get()
-      try SystemCalls.replaceByBeside(LogFile.manifest.name, in: self.files.path, keepsOld: keepsOld)
+      try SystemCalls.replaceWithTemporary(LogFile.manifest.name, in: self.files.path, keepsOld: keepsOld)
     }
   }
 
@@ -299,7 +299,7 @@ final class LogWriter: @unchecked Sendable {
       }
       unsynced = (run.start.segment, file)
       recent?.append(run.piece(of: files.partition, in: file))
-      try run.write(to: file, past: passing, of: files) { written += $0 }
+      try run.write(to: file, past: directIOBuffer, of: files) { written += $0 }
     } catch {
       if let end = run.end(within: written) { outcomes.append(.init(event: .written(end), generation: run.generation)) }
       fail(error, run.generation)
@@ -318,7 +318,7 @@ final class LogWriter: @unchecked Sendable {
   var bytesToSync: Int {
     guard wantsSync, let run else { return 0 }
     let (start, end) = (run.start.position, run.end.position)
-    return passing == nil || AlignedMemory.blocks(from: start, to: end) == nil ? end - start : 0
+    return directIOBuffer == nil || AlignedMemory.blocks(from: start, to: end) == nil ? end - start : 0
   }
 
   /// Starts writing back what `finishSync` will wait for, so that the disk works on several files at once.
@@ -386,7 +386,7 @@ final class LogWriter: @unchecked Sendable {
   private func synced(_ segment: SegmentID) {
     guard unsynced?.segment == segment else { return }
     unsynced = nil
-    if runs != nil { recent = Handful.none }
+    if runs != nil { recent = SmallArray.none }
   }
 
   /// Indexes are written once for each checkpoint. Left open, those of thousands of logs would displace their records'
@@ -427,7 +427,7 @@ final class LogWriter: @unchecked Sendable {
     case .truncate(let file, let size):
       if case .records(let segment) = file { try forget(segment) }
       stopBefore(.cut(file, try truncate(file, size)), operation.generation)
-    case .giveReserve:
+    case .releaseReserve:
       files.reserve.give()
       owesReserve = true
     case .removeSegments(let segments):

@@ -73,7 +73,7 @@ final class WriteRun {
     _ blocks: Range<Int>, of parts: inout WriteParts, past memory: AlignedMemory, of files: PartitionFiles,
     _ name: () -> String, _ progress: (Int) -> Void
   ) throws(LogFailure) -> Int {
-    guard let file = try files.openPastCache(.records(start.segment)) else { return blocks.lowerBound }
+    guard let file = try files.openForDirectIO(.records(start.segment)) else { return blocks.lowerBound }
     var position = blocks.lowerBound
     while position < blocks.upperBound {
       var ahead = parts

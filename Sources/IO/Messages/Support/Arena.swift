@@ -10,7 +10,7 @@ package final class Arena {
   let allocator: UnsafeMutablePointer<ProtobufCAllocator>
   private let memory: UnsafeMutablePointer<ArenaMemory>
   /// Memory for small encoded messages, which outlives `reset`.
-  let messages = ByteCutter(chunkBytes: 4 << 10)
+  let messages = ChunkAllocator(chunkBytes: 4 << 10)
 
   init() {
     memory = .allocate(capacity: 1)

@@ -104,7 +104,7 @@ public struct RecordPacker: Sendable {
     return true
   }
 
-  /// The start of the records, with room for `more` bytes behind them.
+  /// The start of the records, with room for `more` bytes after them.
   private mutating func room(for more: Int) -> UnsafeMutableRawPointer {
     if isKnownUniquelyReferenced(&storage), let storage, count + more <= storage.capacity { return storage.base }
     let larger = ByteStorage(capacity: max(count + more, min(count + max(count, expected), weightMax)))

@@ -83,7 +83,8 @@ public final class Channel: Sendable {
     _ completion: @escaping @Sendable (Result<Response<ByteSlice>, Status>) -> Void
   ) -> StartedCall {
     let call = LoopBound(
-      ClientCall(confined, of: self, path: path, options: options, handler: UnaryAnswer(completion)), on: loop)
+      ClientCall(confined, of: self, path: path, options: options, handler: UnaryResponseCollector(completion)),
+      on: loop)
     call.execute { call in
       call.send(message)
       call.finishSending()
@@ -104,7 +105,7 @@ public final class Channel: Sendable {
     _ method: Method<Request, Answer>, _ request: Request, options: CallOptions = CallOptions()
   ) async throws(Status) -> Response<Answer> {
     let message = request.encoded()
-    let handler = UnaryAnswer(nil)
+    let handler = UnaryResponseCollector(nil)
     let call = LoopBound(
       ClientCall(confined, of: self, path: method.path, options: options, handler: handler), on: loop)
     let answer = LoopBound(handler, on: loop)
@@ -131,7 +132,7 @@ public final class Channel: Sendable {
   public func stream<Request: Message, Answer: Message>(
     _ method: Method<Request, Answer>, options: CallOptions = CallOptions()
   ) -> ClientStream<Request, Answer> {
-    let buffer = AnswerBuffer()
+    let buffer = ResponseBuffer()
     let call = ClientCall(confined, of: self, path: method.path, options: options, handler: buffer)
     buffer.call = call
     LoopBound(call, on: loop).execute { $0.start() }

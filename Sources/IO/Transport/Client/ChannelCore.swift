@@ -329,7 +329,7 @@ extension ChannelOptions {
     connection.limits.streamWindowBytes = streamWindowBytes
     connection.limits.connectionWindowBytes = connectionWindowBytes
     connection.limits.messageBytesMax = messageBytesMax
-    connection.limits.heedsBudget = heedsBudget
+    connection.limits.usesMemoryBudget = usesMemoryBudget
     connection.limits.writableMarkBytes = writableMarkBytes
     connection.handshakeTimeout = connectTimeout
     connection.keepalive.idle = keepaliveInterval ?? .seconds(365 * 86_400)

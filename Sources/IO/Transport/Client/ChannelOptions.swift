@@ -14,7 +14,7 @@ public struct ChannelOptions: Hashable, Sendable {
   public var messageBytesMax = 4 << 20
   /// Whether messages are subject to this process's budget for received data. Set this to false if the peer limits
   /// itself.
-  public var heedsBudget = true
+  public var usesMemoryBudget = true
   /// The flow-control window of a stream in bytes.
   public var streamWindowBytes = 8 << 20
   /// The flow-control window of the connection in bytes.

@@ -12,7 +12,7 @@ struct ReceivedMessage: Sendable {
 /// Receives a call's events, on the channel's loop.
 protocol ClientCallHandler: AnyObject {
   /// The response has started.
-  func answerBegan(_ metadata: Metadata)
+  func responseBegan(_ metadata: Metadata)
   /// A message has arrived. More follow unless receiving is paused.
   func messageReceived(_ message: ReceivedMessage)
   /// More messages may be sent.
@@ -57,7 +57,7 @@ final class ClientCall {
   private let path: String
   private var handler: (any ClientCallHandler)?
   private var state = State.waiting
-  private var reader = AnswerReader()
+  private var reader = ResponseParser()
   private var kept: [OutgoingMessage] = []
   private var keptBytes = 0
   private var canReopen = true
@@ -224,7 +224,7 @@ extension ClientCall: HTTP2StreamHandler {
     forget()
     do {
       try core.latestAnswer.headers(block, to: &reader)
-      handler?.answerBegan(reader.initialMetadata)
+      handler?.responseBegan(reader.initialMetadata)
     } catch {
       cancel(error)
     }

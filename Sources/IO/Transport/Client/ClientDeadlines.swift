@@ -9,7 +9,7 @@ struct ClientDeadlines {
   struct Place {
     fileprivate var deadline: Instant?
     fileprivate var before: ClientCall?
-    fileprivate var behind: ClientCall?
+    fileprivate var after: ClientCall?
   }
 
   private var first: ClientCall?
@@ -22,7 +22,7 @@ struct ClientDeadlines {
   mutating func append(_ call: ClientCall, _ deadline: Instant) -> Bool {
     if let last, let latest = last.deadlinePlace.deadline, latest > deadline { return false }
     call.deadlinePlace = Place(deadline: deadline, before: last)
-    if let last { last.deadlinePlace.behind = call } else { first = call }
+    if let last { last.deadlinePlace.after = call } else { first = call }
     last = call
     return true
   }
@@ -32,8 +32,8 @@ struct ClientDeadlines {
     let place = call.deadlinePlace
     guard place.deadline != nil else { return }
     call.deadlinePlace = Place()
-    if let before = place.before { before.deadlinePlace.behind = place.behind } else { first = place.behind }
-    if let behind = place.behind { behind.deadlinePlace.before = place.before } else { last = place.before }
+    if let before = place.before { before.deadlinePlace.after = place.after } else { first = place.after }
+    if let after = place.after { after.deadlinePlace.before = place.before } else { last = place.before }
   }
 
   /// Removes and returns the first call if its deadline has passed.

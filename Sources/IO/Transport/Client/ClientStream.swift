@@ -7,9 +7,9 @@ import Runtime
 /// One task may send while another one reads. Both directions have back-pressure. The call is cancelled when the stream
 /// is released.
 public final class ClientStream<Request: Message, Answer: Message>: Sendable {
-  private let buffer: LoopBound<AnswerBuffer>
+  private let buffer: LoopBound<ResponseBuffer>
 
-  init(_ buffer: LoopBound<AnswerBuffer>) { self.buffer = buffer }
+  init(_ buffer: LoopBound<ResponseBuffer>) { self.buffer = buffer }
 
   deinit { cancel() }
 
@@ -64,7 +64,7 @@ public final class ClientStream<Request: Message, Answer: Message>: Sendable {
   }
 
   private func waiting<Value: Sendable>(
-    _ body: @escaping @Sendable (AnswerBuffer, AnswerBuffer.Waiter<Value>) -> Void
+    _ body: @escaping @Sendable (ResponseBuffer, ResponseBuffer.Waiter<Value>) -> Void
   ) async throws(Status) -> Value {
     let result = await withTaskCancellationHandler {
       await withCheckedContinuation { waiter in

@@ -55,7 +55,7 @@ final class ClientStreamAdapter<Handler: ClientStreamHandler>: ClientCallHandler
 
   init(_ handler: Handler) { self.handler = handler }
 
-  func answerBegan(_ metadata: Metadata) { handler.onHeaders(metadata) }
+  func responseBegan(_ metadata: Metadata) { handler.onHeaders(metadata) }
 
   func messageReceived(_ message: ReceivedMessage) {
     do {

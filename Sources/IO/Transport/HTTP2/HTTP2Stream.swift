@@ -52,7 +52,7 @@ final class HTTP2Stream {
   /// True while the handler is not done with the last message. Not even the end is delivered then.
   private var isHeld = false
   /// False if the process's budget for received messages neither limits nor counts those of this stream.
-  var heedsBudget = true
+  var usesMemoryBudget = true
   private var isWanted: Bool { !isPaused && !isHeld }
 
   // Sending.
@@ -261,7 +261,7 @@ final class HTTP2Stream {
     isDelivering = false
     endHasCome = false
     endIsTold = false
-    (isPaused, isHeld, heedsBudget) = (false, false, true)
+    (isPaused, isHeld, usesMemoryBudget) = (false, false, true)
     uncredited = 0
     outbound.removeAll()
     ending = .open
@@ -336,9 +336,9 @@ final class HTTP2Stream {
     uncredited += bytes.count
     var rest = bytes
     let messageBytesMax = session?.limits.messageBytesMax ?? 0
-    let heedsBudget = heedsBudget && (session?.limits.heedsBudget ?? true)
+    let usesMemoryBudget = usesMemoryBudget && (session?.limits.usesMemoryBudget ?? true)
     while !isDiscarding {
-      switch assembler.take(&rest, messageBytesMax: messageBytesMax, heedsBudget: heedsBudget, for: handler) {
+      switch assembler.take(&rest, messageBytesMax: messageBytesMax, usesMemoryBudget: usesMemoryBudget, for: handler) {
       case .needsMore:
         return credit()
       case .message(let message, let isCompressed):
@@ -389,7 +389,7 @@ final class HTTP2Stream {
       handler?.messageReceived(message, isCompressed: isCompressed)
       return
     }
-    guard session?.role == .client || !heedsBudget || MemoryBudget.received.hasRoom(for: 0) else {
+    guard session?.role == .client || !usesMemoryBudget || MemoryBudget.received.hasRoom(for: 0) else {
       discardIncoming()
       handler?.messageRefused(.overBudget(announced: message.count))
       return

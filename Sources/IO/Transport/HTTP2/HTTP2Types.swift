@@ -23,7 +23,7 @@ struct HTTP2Limits: Sendable {
   /// The maximum size of a message, both compressed and decompressed.
   var messageBytesMax = 4 << 20
   /// Whether messages are subject to the process's budget for received data. False if the peer limits itself.
-  var heedsBudget = true
+  var usesMemoryBudget = true
   /// The number of queued bytes above which a stream is not writable.
   var writableMarkBytes = 512 << 10
   /// Rate limits for frames that cost this side more than the peer.

@@ -47,7 +47,7 @@ struct MessageAssembler {
   /// Consumes as much as possible from the front of `bytes`. Checks the size before allocating memory, and the budget
   /// again as data arrives, because many messages may have started at the same time.
   mutating func take(
-    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, heedsBudget: Bool = true,
+    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, usesMemoryBudget: Bool = true,
     for handler: (any HTTP2StreamHandler)? = nil
   ) -> Step {
     if prefixCount < 5 {
@@ -57,7 +57,7 @@ struct MessageAssembler {
         prefixCount += 1
         bytes = UnsafeRawBufferPointer(rebasing: bytes.dropFirst())
       }
-      if let refusal = begin(messageBytesMax, heedsBudget) { return .refused(refusal) }
+      if let refusal = begin(messageBytesMax, usesMemoryBudget) { return .refused(refusal) }
       if length >= MessageMemory.placeableBytesMin, let storage,
         let offset = handler?.pageOffset(forMessageStarting: bytes)
       {
@@ -68,7 +68,7 @@ struct MessageAssembler {
     if count > 0, let storage, let source = bytes.baseAddress {
       let place = storage.base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
-      if length >= MessageMemory.pooledBytesMin, heedsBudget {
+      if length >= MessageMemory.pooledBytesMin, usesMemoryBudget {
         guard MemoryBudget.received.hasRoom(for: count) else { return .refused(.overBudget(announced: length)) }
         MessageMemory.shared.charge(storage, count)
       }
@@ -82,7 +82,7 @@ struct MessageAssembler {
     return .message(message, isCompressed: isCompressed)
   }
 
-  private mutating func begin(_ messageBytesMax: Int, _ heedsBudget: Bool) -> MessageRefusal? {
+  private mutating func begin(_ messageBytesMax: Int, _ usesMemoryBudget: Bool) -> MessageRefusal? {
     let flag = prefix >> 32
     length = Int(prefix & 0xffff_ffff)
     (start, filled) = (0, 0)
@@ -92,10 +92,10 @@ struct MessageAssembler {
       if length > 0 { storage = small.storage(for: length) }
       return nil
     }
-    guard !heedsBudget || MemoryBudget.received.hasRoom(for: length) else { return .overBudget(announced: length) }
+    guard !usesMemoryBudget || MemoryBudget.received.hasRoom(for: length) else { return .overBudget(announced: length) }
     let memory = MessageMemory.shared.storage(for: length)
     storage = memory
-    guard heedsBudget else { return nil }
+    guard usesMemoryBudget else { return nil }
     if !MemoryBudget.announced.hasRoom(for: length) { MessageMemory.releasePages(of: memory) }
     announcedBytes = length
     MemoryBudget.announced.add(length)

@@ -16,7 +16,7 @@ extension Router {
   ) {
     precondition(method.kind == .unary, "\(method.path) is not unary")
     add(method.path) { call, bytes in
-      let answer = AnswerMetadata()
+      let answer = ResponseMetadata()
       let context = call.context.answering(with: answer)
       let bound = LoopBound(UnaryCall<R>(call), on: context.loop)
       // It waits encoded, which is smaller and counts towards the budget. It must not count while it is handled.
@@ -110,7 +110,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
     _ body: @escaping @Sendable (RequestStream<Request>, ResponseWriter<Response>, CallContext) async throws -> Void
   ) {
     self.call = call
-    let answer = AnswerMetadata()
+    let answer = ResponseMetadata()
     let context = call.context.answering(with: answer)
     let generation = call.generation
     requests = RequestQueue(

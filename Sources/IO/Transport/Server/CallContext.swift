@@ -3,7 +3,7 @@ public import Runtime
 import Synchronization
 
 /// What a server knows about a connection's peer, shared by all its calls.
-final class ConnectionFacts: Sendable {
+final class ConnectionInfo: Sendable {
   let loop: EventLoop
   let remoteAddress: String
   let peer: PeerIdentity?
@@ -30,11 +30,11 @@ public struct CallContext: Sendable {
   /// When the caller stops waiting, on the loops' clock; nil if there is no deadline.
   public let deadline: Instant?
   /// The response metadata for async handlers. Callback handlers set it on their call.
-  public let answer: AnswerMetadata?
-  let facts: ConnectionFacts
+  public let answer: ResponseMetadata?
+  let facts: ConnectionInfo
   private let headers: HeaderBlock
 
-  init(path: String, deadline: Instant?, facts: ConnectionFacts, headers: HeaderBlock, answer: AnswerMetadata? = nil) {
+  init(path: String, deadline: Instant?, facts: ConnectionInfo, headers: HeaderBlock, answer: ResponseMetadata? = nil) {
     self.path = path
     self.deadline = deadline
     self.facts = facts
@@ -55,7 +55,7 @@ public struct CallContext: Sendable {
   public var hasRoomForLarge: Bool { MemoryBudget.queued.hasRoom(for: 0) }
   /// False while received messages take up half of their memory. The rest is for requests, not for what only passes
   /// through to a caller.
-  public var hasRoomToPassOn: Bool { MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
+  public var hasRoomToForward: Bool { MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
   /// True while received messages take up a quarter of their memory, so that callers should be slowed down.
   public static var isMemoryGettingShort: Bool { MemoryBudget.received.isGettingShort }
   /// Adds to the memory that counts as used by received messages, for copies that outlive them. Subtracts if negative.
@@ -74,13 +74,13 @@ public struct CallContext: Sendable {
   /// A copy for one part of the call, of which there may be thousands. It cannot add to the response's metadata.
   public var ofPart: CallContext { CallContext(path: path, deadline: deadline, facts: facts, headers: headers) }
 
-  func answering(with answer: AnswerMetadata) -> CallContext {
+  func answering(with answer: ResponseMetadata) -> CallContext {
     CallContext(path: path, deadline: deadline, facts: facts, headers: headers, answer: answer)
   }
 }
 
 /// The metadata of a response. Can be set on any thread while the handler runs.
-public final class AnswerMetadata: Sendable {
+public final class ResponseMetadata: Sendable {
   private let state = Mutex<(initial: Metadata, trailers: Metadata)>((Metadata(), Metadata()))
 
   init() {}

@@ -31,7 +31,7 @@ final class Inflater {
   ) {
     turns.add { [loop] done in
       guard isWanted() else { return done() }
-      besideLoop(loop) {
+      runOffLoop(loop) {
         Result { () throws(Status) in try GzipCodec.decompress(message, bytesMax: bytesMax) }
       } completion: { result in
         done()

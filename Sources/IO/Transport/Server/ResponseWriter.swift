@@ -38,11 +38,11 @@ public struct ResponseWriter<Response: Message>: Sendable {
 final class ResponseWriterCore {
   private let call: ServerCall
   private let generation: UInt32
-  private let answer: AnswerMetadata
+  private let answer: ResponseMetadata
   private var waiting: [CheckedContinuation<Void, any Error>] = []
   private var failure: Status?
 
-  init(_ call: ServerCall, _ answer: AnswerMetadata) {
+  init(_ call: ServerCall, _ answer: ResponseMetadata) {
     self.call = call
     self.answer = answer
     generation = call.generation

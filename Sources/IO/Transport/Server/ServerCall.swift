@@ -41,7 +41,7 @@ final class ServerCall {
   /// Unary: sent with the status.
   var trailers = Metadata()
   /// Unary: whether to compress the response.
-  var isAnswerCompressed = false
+  var isResponseCompressed = false
 
   init(stream: HTTP2Stream, connection: ServerConnection) {
     self.stream = stream
@@ -67,15 +67,15 @@ final class ServerCall {
     isAnswered = false
     initialMetadata = Metadata()
     trailers = Metadata()
-    isAnswerCompressed = false
-    let request = RequestFacts(block)
+    isResponseCompressed = false
+    let request = ParsedRequestHeaders(block)
     requestsAreGzip = request.encoding == .gzip
     route = connection.router.routes.find(request.path)
     guard accepts(request), let route else { return }
     setDeadline(request.timeout)
     guard !isAnswered else { return }
     if let authorize = connection.router.authorize, let refusal = authorize(context) { return fail(refusal) }
-    stream.heedsBudget = !route.isInternal
+    stream.usesMemoryBudget = !route.isInternal
     switch route.action {
     case .unary: phase = .collecting(nil)
     case .stream(let open):
@@ -84,7 +84,7 @@ final class ServerCall {
   }
 
   /// Rejects requests that are not gRPC calls of an existing method. Returns false if it did.
-  private func accepts(_ request: RequestFacts) -> Bool {
+  private func accepts(_ request: ParsedRequestHeaders) -> Bool {
     guard headers.listBytes <= stream.headerListBytesMax else {
       let limit = stream.headerListBytesMax
       fail(
@@ -143,7 +143,7 @@ final class ServerCall {
   /// Sends the headers. Has no effect if they have been sent.
   func sendHeaders(mayCompress: Bool = false) {
     guard !isAnswered, !stream.hasSentHeaders else { return }
-    let isGzip = mayCompress && RequestFacts(headers).acceptsGzip
+    let isGzip = mayCompress && ParsedRequestHeaders(headers).acceptsGzip
     announcesGzip = isGzip
     guard !initialMetadata.isEmpty else {
       return stream.send(headers: isGzip ? StaticHeaders.gzipAnswer : StaticHeaders.answer)
@@ -186,7 +186,7 @@ final class ServerCall {
   ///
   /// The status is that of a lost connection, because the call may have had its effect.
   private func admit(_ bytes: Int) -> Bool {
-    guard bytes >= UnreadLimit.answerBytesMin, stream.heedsBudget,
+    guard bytes >= UnreadLimit.answerBytesMin, stream.usesMemoryBudget,
       let limit = UnreadLimit.ofConnection(whileAllHold: MemoryBudget.queued.heldBytes),
       let unread = stream.session?.openStreamObjects.reduce(0, { $0 + $1.chargedBytes }), unread > limit
     else { return true }
@@ -254,7 +254,7 @@ final class ServerCall {
   }
 
   /// Sends a plain HTTP response to a client that does not use gRPC, such as a browser.
-  private func refuseHTTP(_ request: RequestFacts) {
+  private func refuseHTTP(_ request: ParsedRequestHeaders) {
     isAnswered = true
     let (status, text): (String, String) =
       if route == nil {

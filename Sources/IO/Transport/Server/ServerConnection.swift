@@ -4,14 +4,14 @@ import Runtime
 /// A connection of the server. Creates a call for each stream. Belongs to its loop.
 final class ServerConnection: HTTP2ConnectionOwner {
   let router: Router
-  private(set) var facts: ConnectionFacts
+  private(set) var facts: ConnectionInfo
   let server: ServerLoop
   /// The trailers of the last successful call, because most calls have the same.
   private var latestTrailers: (metadata: Metadata, block: HeaderBlock)?
   let deadlines: CallDeadlines
   private(set) lazy var tasks = CallTasks(facts.loop, isOfNode: facts.peer?.authority == .node)
 
-  init(server: ServerLoop, router: Router, facts: ConnectionFacts) {
+  init(server: ServerLoop, router: Router, facts: ConnectionInfo) {
     self.server = server
     self.router = router
     self.facts = facts
@@ -20,7 +20,7 @@ final class ServerConnection: HTTP2ConnectionOwner {
 
   func connectionReady(_ connection: HTTP2Connection) {
     let isNode = connection.peer?.authority == .node
-    facts = ConnectionFacts(
+    facts = ConnectionInfo(
       loop: facts.loop, remoteAddress: facts.remoteAddress, peer: connection.peer, node: facts.node,
       pausable: isNode ? nil : (LoopBound(server, on: facts.loop), ObjectIdentifier(connection)))
     if isNode { connection.session.trustPeer() }

@@ -43,7 +43,7 @@ final class ServerLoop {
       return refuse(socket, "there are \(shared.options.connectionsMax) connections already")
     }
     do throws(TLSError) {
-      let facts = ConnectionFacts(
+      let facts = ConnectionInfo(
         loop: loop, remoteAddress: socket.remoteAddress, peer: nil, node: shared.options.node)
       let owner = ServerConnection(server: self, router: shared.router, facts: facts)
       let connection = try HTTP2Connection(

@@ -40,9 +40,9 @@ public struct UnaryCall<Response: Message> {
   }
 
   /// Whether to compress the response, if the caller supports it.
-  public var isAnswerCompressed: Bool {
-    get { isCurrent && call.isAnswerCompressed }
-    nonmutating set { if isCurrent { call.isAnswerCompressed = newValue } }
+  public var isResponseCompressed: Bool {
+    get { isCurrent && call.isResponseCompressed }
+    nonmutating set { if isCurrent { call.isResponseCompressed = newValue } }
   }
 
   /// Called once if the call ends before it has been answered, because it was cancelled or its deadline passed.
@@ -65,7 +65,7 @@ public struct UnaryCall<Response: Message> {
     guard isAwaited else { return }
     let encoded = response.encoded()
     call.cancelled = nil
-    call.send(encoded.head, encoded.payload, compress: call.isAnswerCompressed)
+    call.send(encoded.head, encoded.payload, compress: call.isResponseCompressed)
     call.finish(call.trailers)
   }
 

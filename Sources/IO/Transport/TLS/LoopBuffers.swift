@@ -28,7 +28,7 @@ final class LoopBuffers {
   private var postponed: [TLSConnection] = []
   /// The connections that may have memory to give back.
   private var used: [ObjectIdentifier: TLSConnection] = [:]
-  private var isTrimComing = false
+  private var isTrimScheduled = false
 
   private init(_ loop: EventLoop) {
     self.loop = loop
@@ -104,14 +104,14 @@ final class LoopBuffers {
   /// Trims the memory of `connection` and of the loop from time to time, until both have been quiet for a while.
   func trimLater(_ connection: TLSConnection) {
     used[ObjectIdentifier(connection)] = connection
-    if !isTrimComing { scheduleTrim() }
+    if !isTrimScheduled { scheduleTrim() }
   }
 
   /// Called when a connection has nothing left to trim.
   func forget(_ connection: TLSConnection) { used[ObjectIdentifier(connection)] = nil }
 
   private func scheduleTrim() {
-    isTrimComing = true
+    isTrimScheduled = true
     loop.schedule(after: Self.trimPeriod) { [unowned self] in trim() }
   }
 
@@ -120,7 +120,7 @@ final class LoopBuffers {
     for spare in spares { spare.deallocate() }
     spares.removeAll(keepingCapacity: true)
     smallMessages.rest()
-    isTrimComing = false
+    isTrimScheduled = false
     if MessageMemory.shared.trim(at: loop.now, period: Self.trimPeriod) || !used.isEmpty { scheduleTrim() }
   }
 }

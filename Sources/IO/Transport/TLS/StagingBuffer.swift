@@ -15,7 +15,7 @@ final class StagingBuffer {
 
   deinit { memory.deallocate() }
 
-  /// Puts `bytes` at `target`, which lies in the buffer behind everything put there before.
+  /// Puts `bytes` at `target`, which lies in the buffer after everything put there before.
   func put(_ bytes: ByteSlice, at target: UnsafeMutableRawPointer) {
     let position = target - memory.baseAddress!
     let start = -position & (Self.recordBytes - 1)

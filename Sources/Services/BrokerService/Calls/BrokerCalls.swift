@@ -135,7 +135,7 @@ extension BrokerCalls {
 
   /// True if the refusal may only mean that the leader has not learned yet what this broker knows of `place`.
   func isLeaderBehind(_ refusal: Refusal, of place: TopicPartition) -> Bool {
-    refusal.reason.mayBeOfOldMetadata && view.image.partition(place) != nil
+    refusal.reason.suggestsStaleMetadata && view.image.partition(place) != nil
   }
 
   /// Completes a replica's NOT_LEADER: it does not know its leader's address.

@@ -19,7 +19,7 @@ extension BrokerCalls {
   {
     let size = try pageSize(request.pageSize, max: Self.pageMax)
     let wanted = try wantedPartitions(request.topics)
-    let summed = try request.checksum.map { try SumOfRecords($0, wanted) }
+    let summed = try request.checksum.map { try RangeChecksum($0, wanted) }
     let share = try budget.admit(wanted?.count ?? metrics.replicas.value, .description, of: context)
     defer { withExtendedLifetime(share) {} }
     let includesSegments = request.includeSegments

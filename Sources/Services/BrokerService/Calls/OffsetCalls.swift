@@ -93,7 +93,7 @@ extension BrokerCalls {
           listed.timestampMs = found.timestamp.rawValue
           completion(.success(listed))
         case .success(nil): completion(.success(partition.nothingListed))
-        case .failure(let failure): completion(.failure(partition.refusal(failure)))
+        case .failure(let failure): completion(.failure(partition.report(failure)))
         }
       }
       switch item.at {
@@ -207,7 +207,7 @@ extension BrokerCalls {
   ) async throws -> Answer {
     try await routing.route(
       context.ofPart, responsible: { () throws(Refusal) in try self.responsible(for: place) },
-      mayRepeat: { CallRouting.isPassing($0) || self.isLeaderBehind(Refusal($0), of: place) },
+      mayRetry: { CallRouting.isResolvedByFailover($0) || self.isLeaderBehind(Refusal($0), of: place) },
       local: { try await withCancellationLatch(local) }
     ) { channel, options in
       try await channel.respond(method, request, options: options).map(remote)

@@ -14,7 +14,7 @@ protocol CursorOwner: AnyObject {
   /// The partition could not be opened.
   func fail(_ cursor: ConsumeCursor, _ refusal: Refusal)
   /// The relay that reads from the broker at the other end of `channel`.
-  func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay
+  func relay(over channel: Channel, _ readOptions: ReadOptions) -> any ReadRelay
 }
 
 /// Reads one partition, keeps its position, and follows the leader. Belongs to the call's loop.
@@ -29,7 +29,7 @@ final class ConsumeCursor {
 
   let place: TopicPartition
   let topic: String
-  private(set) var wishes: ReadWishes
+  private(set) var readOptions: ReadOptions
   /// The partition's index in the owner's list.
   let index: Int
   private let calls: BrokerCalls
@@ -55,7 +55,7 @@ final class ConsumeCursor {
   private lazy var stepCompletion: (ReadStep) -> Void = { [weak self] in self?.done($0) }
 
   init(
-    _ part: ConsumePlan.Part, _ wishes: ReadWishes, _ calls: BrokerCalls, _ context: CallContext,
+    _ part: ConsumePlan.Part, _ readOptions: ReadOptions, _ calls: BrokerCalls, _ context: CallContext,
     index: Int, owner: any CursorOwner
   ) {
     self.index = index
@@ -63,7 +63,7 @@ final class ConsumeCursor {
     topic = part.topic.description
     start = part.start
     leaderEpoch = part.leaderEpoch
-    self.wishes = wishes
+    self.readOptions = readOptions
     self.calls = calls
     self.context = context
     self.owner = owner
@@ -77,7 +77,7 @@ final class ConsumeCursor {
     guard !isClosed else { return }
     let choice = choice(in: calls.lanes.here(context.loop).image)
     do throws(Refusal) {
-      switch try calls.responsible(for: place, rack: wishes.rack) {
+      switch try calls.responsible(for: place, rack: readOptions.rack) {
       case .here: openHere(choice)
       case .elsewhere(_, let address, let refusal):
         guard calls.routing.mayForward(context) else { throw refusal }
@@ -92,9 +92,9 @@ final class ConsumeCursor {
 
   /// Reads from another broker while the metadata says so. That broker would not tell if it was stopped or cut off.
   private func openElsewhere(_ channel: Channel, _ choice: Choice) {
-    guard let relay = owner?.relay(over: channel, wishes) else { return }
+    guard let relay = owner?.relay(over: channel, readOptions) else { return }
     let remote = RemoteSource(
-      place, at: start, leaderEpoch: leaderEpoch, bytesMax: wishes.bytesMax, relay: relay,
+      place, at: start, leaderEpoch: leaderEpoch, bytesMax: readOptions.bytesMax, relay: relay,
       wake: { [weak self] in self?.wake() })
     source = remote
     watch(choice) { [weak self, weak remote] in
@@ -106,7 +106,7 @@ final class ConsumeCursor {
 
   /// Checks the leader epoch known to the caller against the metadata. It is not passed on to the other broker.
   private func checkEpoch() throws(Refusal) {
-    guard let known = wishes.leaderKnownAs,
+    guard let known = readOptions.leaderKnownAs,
       let present = calls.lanes.here(context.loop).image.partition(place)?.leaderEpoch, present != known
     else { return }
     throw Refusal(
@@ -126,7 +126,7 @@ final class ConsumeCursor {
     let state = image.partition(place)
     return Choice(
       leaderEpoch: state?.leaderEpoch,
-      near: state.flatMap { image.replica(of: $0, in: wishes.rack, preferably: calls.id) })
+      near: state.flatMap { image.replica(of: $0, in: readOptions.rack, preferably: calls.id) })
   }
 
   /// Calls `body` once `choice` no longer holds, which may be now: opening a replica takes time.
@@ -145,7 +145,7 @@ final class ConsumeCursor {
   private func openHere(_ choice: Choice) {
     if case .timestamp = start { givenUp = Latch() }
     LocalSource.open(
-      place, at: start, leaderEpoch: leaderEpoch, previousEnd: end, wishes, unless: givenUp, lanes: calls.lanes,
+      place, at: start, leaderEpoch: leaderEpoch, previousEnd: end, readOptions, unless: givenUp, lanes: calls.lanes,
       loop: context.loop, wake: { [weak self] in self?.wake() }
     ) { [weak self] result in
       guard let self, !isClosed else {
@@ -158,7 +158,7 @@ final class ConsumeCursor {
         end = source.end
         // Its first turn may come late, and the next leader's end would be a later one.
         if start.isEnd { (start, leaderEpoch) = (.offset(source.start), nil) }
-        if wishes.mayFollow { watch(choice) { [weak self] in self?.becameStale() } }
+        if readOptions.mayFollow { watch(choice) { [weak self] in self?.becameStale() } }
         owner?.isReady(self)
       case .failure(let refusal): failed(refusal)
       }
@@ -217,7 +217,7 @@ final class ConsumeCursor {
   /// Marks the answer as the last one if it reaches the end that the partition had at the beginning. Another broker,
   /// asked again, would continue to its current end.
   private func ended(_ answer: NewswireV1.ConsumeResponse) -> NewswireV1.ConsumeResponse {
-    guard wishes.untilEnd, source is RemoteSource else { return answer }
+    guard readOptions.untilEnd, source is RemoteSource else { return answer }
     let end = end ?? Offset(answer.highWatermark)
     self.end = end
     var answer = answer
@@ -232,15 +232,16 @@ final class ConsumeCursor {
     let lacksMemory = refusal.reason == .resourceExhausted && source is RemoteSource
     leaveSource()
     // Unless the metadata caused the switch, read from the leader now: it knows more than a nearby replica.
-    if !isStale, !lacksMemory { wishes.rack = "" }
+    if !isStale, !lacksMemory { readOptions.rack = "" }
     isStale = false
     let since = lostSince ?? context.loop.now
     lostSince = since
     let canPass =
-      (refusal.reason.passesWithAnotherLeader || calls.isLeaderBehind(refusal, of: place) || isMendedElsewhere(refusal))
+      (refusal.reason.isResolvedByLeaderChange || calls.isLeaderBehind(refusal, of: place)
+        || isRecoverableByFailover(refusal))
       && calls.routing.mayForward(context)
       || isBeginningGone(refusal) || lacksMemory
-    let patience = refusal.reason.mayBeOfOldMetadata && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
+    let patience = refusal.reason.suggestsStaleMetadata && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
     guard canPass, context.loop.now - since < patience else {
       let refusal = calls.withLeaderAddress(refusal, of: place)
       if isReading { owner?.took(.failed(refusal), self) } else { owner?.fail(self, refusal) }
@@ -270,7 +271,7 @@ final class ConsumeCursor {
   }
 
   /// True if the replica is damaged but there are others in sync, one of which will lead.
-  private func isMendedElsewhere(_ refusal: Refusal) -> Bool {
+  private func isRecoverableByFailover(_ refusal: Refusal) -> Bool {
     let isr = calls.lanes.here(context.loop).image.partition(place)?.isr ?? []
     return refusal.reason == .dataCorrupt && isr.count > 1
   }
@@ -278,7 +279,7 @@ final class ConsumeCursor {
 
 extension ErrorReason {
   /// True for refusals that a change of leader can resolve.
-  fileprivate var passesWithAnotherLeader: Bool {
+  fileprivate var isResolvedByLeaderChange: Bool {
     switch self {
     case .notLeader, .leaderNotAvailable, .shuttingDown, .coordinatorNotAvailable, .unknownLeaderEpoch: true
     default: false

@@ -20,14 +20,14 @@ struct ConsumePlan: Sendable {
   private static let bytesMaxWhenShort = 64 << 10
 
   let partitions: [Part]
-  let wishes: ReadWishes
+  let readOptions: ReadOptions
   /// Requested partitions that do not exist, with the reason.
   let missing: [(wanted: NewswireV1.ConsumePartition, refusal: Refusal)]
 
   init(_ request: NewswireV1.ConsumeRequest, _ image: MetadataImage) throws(Refusal) {
     try Self.check(partitionCount: request.partitions.count)
     try Refusal.checkLength(of: request.rack, field: "rack")
-    wishes = ReadWishes(
+    readOptions = ReadOptions(
       isStructured: try Self.isStructured(request.form), recordsField: .consumed,
       bytesMax: try Self.bytesMax(request.maxBytes),
       untilEnd: request.untilEnd,

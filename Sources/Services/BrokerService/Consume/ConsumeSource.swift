@@ -34,7 +34,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
   /// Opens the replica of `place` for a caller on `loop`. `wake` and `completion` are called there.
   static func open(
     _ place: TopicPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, previousEnd: Offset?,
-    _ wishes: ReadWishes, unless givenUp: Latch?, lanes: BrokerLanes, loop: EventLoop, wake: @escaping () -> Void,
+    _ readOptions: ReadOptions, unless givenUp: Latch?, lanes: BrokerLanes, loop: EventLoop, wake: @escaping () -> Void,
     completion: @escaping (Result<LocalSource, Refusal>) -> Void
   ) {
     let callbacks = LoopBound((wake, completion), on: loop)
@@ -46,7 +46,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
       }
       do throws(Refusal) {
         PartitionReader.open(
-          try lane.partition(place), at: start, leaderEpoch: leaderEpoch, previousEnd: previousEnd, wishes,
+          try lane.partition(place), at: start, leaderEpoch: leaderEpoch, previousEnd: previousEnd, readOptions,
           unless: givenUp, wake: { if loop.isCurrent { waking() } else { loop.execute(waking) } }, completion: done)
       } catch {
         done(.failure(error))

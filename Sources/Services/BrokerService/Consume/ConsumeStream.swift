@@ -70,7 +70,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
 
   private func open(_ plan: ConsumePlan) {
     cursors = plan.partitions.enumerated().map { index, part in
-      ConsumeCursor(part, plan.wishes, calls, call.context, index: index, owner: self)
+      ConsumeCursor(part, plan.readOptions, calls, call.context, index: index, owner: self)
     }
     isForSeveral = cursors.count + plan.missing.count > 1
     for (wanted, refusal) in plan.missing {
@@ -93,8 +93,8 @@ final class ConsumeStream: StreamHandler, CursorOwner {
 
   func onClosed(_ end: CallEnd) { close() }
 
-  func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay {
-    relays.relay(over: channel, wishes) { ConsumeRelay(channel, wishes, call.context) }
+  func relay(over channel: Channel, _ readOptions: ReadOptions) -> any ReadRelay {
+    relays.relay(over: channel, readOptions) { ConsumeRelay(channel, readOptions, call.context) }
   }
 
   // MARK: Turns
@@ -112,9 +112,9 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     while !ready.isEmpty, readingCount < Self.readingMax, call.isWritable, !isOver {
       let cursor = ready.removeFirst()
       readingCount += 1
-      var bytes = cursor.wishes.bytesMax
+      var bytes = cursor.readOptions.bytesMax
       // Batches are sent from their files, or from a few buffers of the loop.
-      if cursor.wishes.isStructured {
+      if cursor.readOptions.isStructured {
         bytes = ConsumePlan.limit(bytes, in: call.context)
         reserve(bytes)
       }

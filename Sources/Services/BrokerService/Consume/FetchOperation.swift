@@ -125,13 +125,13 @@ final class FetchOperation: CursorOwner {
         throw Refusal(.invalidRequest, "offset, max_bytes or leader_epoch is negative", field: "partitions")
       }
       let own = wanted.maxBytes == 0 ? bytesMax : min(Int(wanted.maxBytes), bytesMax)
-      let wishes = ReadWishes(
+      let readOptions = ReadOptions(
         isStructured: isStructured, recordsField: .fetched, bytesMax: own, untilEnd: false,
         leaderKnownAs: wanted.leaderEpoch.map { LeaderEpoch($0) }, rack: request.rack, isChecked: request.checked)
       let part = ConsumePlan.Part(
         topic: topic.name, place: topic.place(wanted.partition), start: .offset(Offset(wanted.offset)),
         leaderEpoch: nil)
-      return ConsumeCursor(part, wishes, calls, call.context, index: index, owner: self)
+      return ConsumeCursor(part, readOptions, calls, call.context, index: index, owner: self)
     } catch {
       refuse(index, error)
       return nil
@@ -154,9 +154,9 @@ final class FetchOperation: CursorOwner {
     pump()
   }
 
-  func relay(over channel: Channel, _ wishes: ReadWishes) -> any ReadRelay {
-    relays.relay(over: channel, wishes) {
-      FetchRelay(channel, wishes, call.context) { [weak self] in
+  func relay(over channel: Channel, _ readOptions: ReadOptions) -> any ReadRelay {
+    relays.relay(over: channel, readOptions) {
+      FetchRelay(channel, readOptions, call.context) { [weak self] in
         self.map { ($0.wantedBytes.lowerBound - $0.bytes, $0.room) } ?? (0, 0)
       }
     }
@@ -188,7 +188,7 @@ final class FetchOperation: CursorOwner {
     while reading == nil, keptAlive != nil, bytes < bytesMax, let index = turns.next(), let cursor = cursors[index] {
       guard turns.silent.contains(index) || wantsMore else { continue }
       reading = cursor
-      let next = max(1, min(cursor.wishes.bytesMax - sizes[index], room))
+      let next = max(1, min(cursor.readOptions.bytesMax - sizes[index], room))
       if takesMemory { reserve(bytes + next) }
       cursor.read(bytesMax: next)
     }
@@ -244,7 +244,7 @@ final class FetchOperation: CursorOwner {
       isWaitOver = true
       return
     }
-    guard sizes[index] == 0 || sizes[index] + size <= cursor.wishes.bytesMax else { return isWaitOver = true }
+    guard sizes[index] == 0 || sizes[index] + size <= cursor.readOptions.bytesMax else { return isWaitOver = true }
     answers[index].nextOffset = answer.nextOffset
     if size > 0 {
       bytes += size
@@ -255,7 +255,7 @@ final class FetchOperation: CursorOwner {
     // Records hardly ever fill an answer exactly. The next partition would have a whole batch read for what is left.
     if room < min(size, bytesMax / 8), bytes >= wantedBytes.lowerBound { bytesMax = bytes }
     // Asked again, the cursor waits until there is more.
-    if wantsMore, sizes[index] < cursor.wishes.bytesMax { turns.isReady(index) }
+    if wantsMore, sizes[index] < cursor.readOptions.bytesMax { turns.isReady(index) }
   }
 
   /// Reports an error of the partition. If it has already given records, they are returned, and the next fetch gets the
@@ -319,7 +319,7 @@ final class FetchOperation: CursorOwner {
     } else if filled.count <= 1 {
       response.batches = filled.first ?? .none
       call.reply(response)
-    } else if filled.allSatisfy({ $0.slice != nil }), call.context.hasRoomToPassOn {
+    } else if filled.allSatisfy({ $0.slice != nil }), call.context.hasRoomToForward {
       call.reply(pieces: response.pieces(batches: filled.compactMap(\.slice)))
     } else {
       reply(response, joining: filled)
@@ -329,7 +329,7 @@ final class FetchOperation: CursorOwner {
   /// Joins the batches. Otherwise, a slow caller would keep all of their files open, or memory that requests need.
   private func reply(_ response: NewswireV1.FetchResponse, joining batches: [Payload]) {
     call.context.reserve(bytes)
-    besideLoop(call.loop) {
+    runOffLoop(call.loop) {
       Result { () throws(LogFailure) in
         var response = response
         let contents = try batches.map { (payload) throws(LogFailure) in try payload.contents() }

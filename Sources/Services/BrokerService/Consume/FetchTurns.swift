@@ -21,7 +21,7 @@ struct FetchTurns {
   /// True if some partitions are silent, and none of them had a leader.
   var awaitsOnlyLeaders: Bool { !silent.isEmpty && silent.isSubset(of: leaderless) }
 
-  /// Moves partitions up behind the first one of their group, because they are read together.
+  /// Moves partitions up after the first one of their group, because they are read together.
   mutating func gather<Group: Hashable>(by group: (Int) -> Group?) {
     let firsts = Dictionary(order.compactMap { index in group(index).map { ($0, index) } }) { first, _ in first }
     guard !firsts.isEmpty else { return }

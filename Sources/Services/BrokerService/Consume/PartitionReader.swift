@@ -21,7 +21,7 @@ enum ConsumeStart: Sendable {
 }
 
 /// A reader's options.
-struct ReadWishes: Sendable {
+struct ReadOptions: Sendable {
   let isStructured: Bool
   /// Where plain records stand in the caller's response.
   let recordsField: PackedRecords.Field
@@ -62,7 +62,7 @@ final class PartitionReader {
   private static let comparisonPause = Duration.milliseconds(20)
 
   private let partition: LocalPartition
-  private let wishes: ReadWishes
+  private let readOptions: ReadOptions
   /// Called on the partition's loop after a step has returned `waiting`.
   private let wake: () -> Void
   private let topicID: [UInt8]
@@ -94,13 +94,13 @@ final class PartitionReader {
   private var givenUp: Latch?
 
   private init(
-    _ partition: LocalPartition, from position: Offset, until end: Offset?, _ wishes: ReadWishes,
+    _ partition: LocalPartition, from position: Offset, until end: Offset?, _ readOptions: ReadOptions,
     wake: @escaping () -> Void
   ) {
     self.partition = partition
     self.position = position
     self.end = end
-    self.wishes = wishes
+    self.readOptions = readOptions
     self.wake = wake
     topicID = partition.place.topic.bytes
     readIn = partition.state.visible?.epoch
@@ -110,18 +110,20 @@ final class PartitionReader {
   /// is left out if `givenUp` is set before its turn.
   static func open(
     _ partition: LocalPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, previousEnd: Offset?,
-    _ wishes: ReadWishes, unless givenUp: Latch?, wake: @escaping () -> Void,
+    _ readOptions: ReadOptions, unless givenUp: Latch?, wake: @escaping () -> Void,
     completion: @escaping (Result<PartitionReader, Refusal>) -> Void
   ) {
     let log = partition.log
     do throws(Refusal) {
       let bounds = try partition.state.offsets(
-        leaderEpoch: wishes.leaderKnownAs, mayFollow: wishes.mayFollow, isComplete: start.needsEnd || wishes.untilEnd)
+        leaderEpoch: readOptions.leaderKnownAs, mayFollow: readOptions.mayFollow,
+        isComplete: start.needsEnd || readOptions.untilEnd)
       func make(_ position: Offset) -> PartitionReader {
         var end = previousEnd ?? bounds.limit
         // A follower will catch up, but what a leader lacks has been lost in an unclean election.
         if partition.state.leaderEpoch != nil { end = min(end, bounds.limit) }
-        return PartitionReader(partition, from: position, until: wishes.untilEnd ? end : nil, wishes, wake: wake)
+        return PartitionReader(
+          partition, from: position, until: readOptions.untilEnd ? end : nil, readOptions, wake: wake)
       }
       switch start {
       case .beginning: completion(.success(make(bounds.logStartOffset)))
@@ -129,12 +131,12 @@ final class PartitionReader {
       case .offset(let offset):
         // Check the epoch first: a caller that read in another epoch may know of more offsets than this replica.
         if let refusal = partition.state.divergence(of: leaderEpoch, before: offset, in: log.epochs) { throw refusal }
-        partition.bounds(from: offset, mayFollow: wishes.mayFollow) { completion($0.map { _ in make(offset) }) }
+        partition.bounds(from: offset, mayFollow: readOptions.mayFollow) { completion($0.map { _ in make(offset) }) }
       case .timestamp(let time):
         log.offset(atOrAfter: time, below: bounds.limit, unless: givenUp) { found in
           switch found {
           case .success(let found): completion(.success(make(found?.offset ?? bounds.limit)))
-          case .failure(let failure): completion(.failure(partition.refusal(failure)))
+          case .failure(let failure): completion(.failure(partition.report(failure)))
           }
         }
       }
@@ -149,7 +151,7 @@ final class PartitionReader {
     if isReadOutdated {
       dropPrepared()
       // Records that it is about to truncate must not be passed off as those of the new epoch.
-      if wishes.mayFollow, partition.state.mayHaveDiverged {
+      if readOptions.mayFollow, partition.state.mayHaveDiverged {
         _ = partition.loop.schedule(after: Self.comparisonPause, waking)
         return completion(.waiting)
       }
@@ -168,13 +170,13 @@ final class PartitionReader {
     }
     readIn = partition.state.visible?.epoch
     do throws(Refusal) {
-      let bounds = try partition.bounds(from: position, mayFollow: wishes.mayFollow)
+      let bounds = try partition.bounds(from: position, mayFollow: readOptions.mayFollow)
       guard end.map({ position < $0 }) ?? true else { return completion(.answer(news())) }
       let limit = isEndWithinBatch ? bounds.limit : min(end ?? bounds.limit, bounds.limit)
-      let read: LogReadAnswer
+      let read: LogReadResult
       do throws(LogFailure) {
         read = try partition.log.read(from: position, bytesMax: bytesMax, below: limit, hint: hint, check: check)
-      } catch { throw partition.refusal(error) }
+      } catch { throw partition.report(error) }
       switch read {
       case .nothing: foundNothing(bytesMax, completion)
       case .read(let read): take(read, bytesMax, completion)
@@ -211,8 +213,8 @@ final class PartitionReader {
   /// Decoding verifies batches anyway. But a first read, the only one of a `Fetch`, should not wait for the reading
   /// thread if it needs no disk.
   private var check: ReadCheck {
-    if wishes.isChecked || isSuspicious { return .lookUp }
-    return wishes.isStructured && hint != nil ? .none : .atOnce
+    if readOptions.isChecked || isSuspicious { return .lookUp }
+    return readOptions.isStructured && hint != nil ? .none : .atOnce
   }
 
   private func foundNothing(_ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
@@ -229,7 +231,7 @@ final class PartitionReader {
     completion(.waiting)
   }
 
-  private func look(up search: BatchLookUp, _ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
+  private func look(up search: BatchLookup, _ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
     givenUp = givenUp ?? Latch()
     partition.log.look(up: search, unless: givenUp) { [self] result in
       guard !isCancelled else { return }
@@ -237,7 +239,7 @@ final class PartitionReader {
       case .success(let read?): take(read, bytesMax, completion)
       case _ where isReadOutdated: next(bytesMax: bytesMax, completion)
       case .success(nil): foundNothing(bytesMax, completion)
-      case .failure(let failure): completion(.failed(partition.refusal(failure)))
+      case .failure(let failure): completion(.failed(partition.report(failure)))
       }
     }
   }
@@ -254,7 +256,7 @@ final class PartitionReader {
 
   private func give(_ read: LogRead, _ bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
     guard !isReadOutdated, position >= partition.log.logStartOffset else { return next(bytesMax: bytesMax, completion) }
-    guard wishes.isStructured else {
+    guard readOptions.isStructured else {
       position = read.nextOffset
       var answer = news()
       answer.batches = read.batches
@@ -269,7 +271,7 @@ final class PartitionReader {
     partition.readAhead.decodings.add { [self] done in
       guard !isCancelled else { return done() }
       let empty = emptyParts(for: read, bytesMax)
-      besideLoop(partition.loop) {
+      runOffLoop(partition.loop) {
         PartsRead.take(from: read, into: empty, .readAhead)
       } completion: { [self] parts in
         defer { done() }
@@ -279,9 +281,9 @@ final class PartitionReader {
     }
   }
 
-  private func emptyParts(for read: LogRead, _ bytesMax: Int) -> PartsOfRecords {
-    PartsOfRecords(
-      from: position, for: wishes.recordsField, bytesMax: bytesMax, batchesBytes: read.batches.count,
+  private func emptyParts(for read: LogRead, _ bytesMax: Int) -> PlainRecordEncoder {
+    PlainRecordEncoder(
+      from: position, for: readOptions.recordsField, bytesMax: bytesMax, batchesBytes: read.batches.count,
       room: partition.readAhead.room)
   }
 
@@ -293,7 +295,7 @@ final class PartitionReader {
     case .failure where !isSuspicious:
       isSuspicious = true
       self.next(bytesMax: bytesMax, completion)
-    case .failure(let failure): completion(.failed(partition.refusal(failure)))
+    case .failure(let failure): completion(.failed(partition.report(failure)))
     case .success(let read):
       isSuspicious = false
       // Skips batches without any record for this caller.

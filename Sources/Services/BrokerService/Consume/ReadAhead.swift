@@ -22,7 +22,7 @@ final class ReadAhead {
   /// Reads are decoded beside the loop only two at a time, so that each is counted before the next one begins.
   let decodings = Turns(atOnce: 2)
   /// Limits what is decompressed on the loop, for all of its readers together.
-  let allowance = UnpackAllowance.quick
+  let allowance = DecompressionBudget.quick
   private var holders: [ObjectIdentifier: Holder] = [:]
   private var bytes = 0
 

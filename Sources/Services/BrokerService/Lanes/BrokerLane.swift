@@ -27,9 +27,9 @@ final class BrokerLane {
   }
   /// Calls to other brokers' partitions, which have to know when the leader changes.
   let leaders = LeaderWatches()
-  let handovers = Handovers()
+  let transfers = LeadershipTransfers()
   /// The topic of the latest request. Most calls name the same one as the call before.
-  private var latestTopic: CalledTopic?
+  private var latestTopic: ResolvedTopic?
   /// True once leadership is being handed over: partitions that another broker can lead take no new writes here.
   private(set) var isHandingOver = false
   /// True once the broker is shutting down: no new requests are taken.
@@ -38,7 +38,7 @@ final class BrokerLane {
   let stopping = Latch()
   /// How many cursors wait to open their partitions again.
   var retryingCursorsCount = 0
-  var keylessTurns = KeylessTurns()
+  var keylessTurns = KeylessPartitioner()
   /// The replicas on this loop.
   private(set) var partitions = PartitionMap<LocalPartition>()
   /// How many logs have shed their index entries in this turn of visits.
@@ -46,7 +46,7 @@ final class BrokerLane {
   /// When the last turn of visits was; nil if it was skipped.
   private var visitedAt: Instant?
   /// Schedules visits of the replicas for which the passing of time matters.
-  private var visits = VisitWheel<LocalPartition>()
+  private var visits = TimerWheel<LocalPartition>()
   /// Replicas whose size or leader may have changed since sizes were last reported.
   private var resized: Set<TopicPartition> = []
   /// Replicas of compacted topics.
@@ -60,7 +60,7 @@ final class BrokerLane {
   private var nextEnding = 0
   /// The total size of all batches written on this lane.
   var writtenBytes = 0
-  var replayPace = ReplayPace()
+  var replayPace = ReplayThrottle()
   let readAhead = ReadAhead()
   /// `Consume` calls for many partitions that wait to begin.
   let largeOpenings = Turns(atOnce: 1)
@@ -91,7 +91,7 @@ final class BrokerLane {
   private static let checkpointPause = Duration.milliseconds(25)
   /// From how many replicas on idle logs shed memory, and how many write their index entries in one turn of visits.
   private static let shedding = (replicasMin: 64, logsPerTurn: 256)
-  private var checkpointPace = CheckpointPace(bytesMax: 256 << 20, counts: 20...512)
+  private var checkpointPace = CheckpointScheduler(bytesMax: 256 << 20, counts: 20...512)
   /// The state of the disks.
   let health: DiskHealth
   /// How long this broker may consider itself the leader of its partitions.
@@ -175,13 +175,13 @@ final class BrokerLane {
   }
 
   /// Notes how many bytes of a replica would have to be read after a crash; `before` is the number noted last.
-  func noteBehindCheckpoint(_ place: TopicPartition, _ bytes: Int, before: Int) {
+  func noteBytesSinceCheckpoint(_ place: TopicPartition, _ bytes: Int, before: Int) {
     checkpointPace.note(place, bytes, before: before)
   }
 
   /// Takes the checkpoints that are due in groups, so that writes in between do not wait for all of them.
   private func takeCheckpoints() {
-    let groups = CheckpointPace.groups(
+    let groups = CheckpointScheduler.groups(
       of: checkpointPace.choose(), countMax: Int(Self.visitInterval / Self.checkpointPause))
     for (index, group) in groups.enumerated() {
       _ = loop.schedule(after: Self.checkpointPause * index) { [self] in
@@ -210,11 +210,11 @@ final class BrokerLane {
   }
 
   /// The topic with this name or id. Throws if it does not exist.
-  func topic(called name: String, id: [UInt8]) throws(Refusal) -> CalledTopic {
+  func topic(called name: String, id: [UInt8]) throws(Refusal) -> ResolvedTopic {
     if let latestTopic, id.isEmpty ? latestTopic.name == name : name.isEmpty && latestTopic.id == id {
       return latestTopic
     }
-    let topic = CalledTopic(try image.topic(called: name, id: id))
+    let topic = ResolvedTopic(try image.topic(called: name, id: id))
     latestTopic = topic
     return topic
   }
@@ -250,7 +250,7 @@ final class BrokerLane {
   func append(_ write: BatchesToAppend, to place: TopicPartition, for caller: any AppendCaller, part: Int = 0) {
     do throws(Refusal) {
       let partition = try partition(place)
-      if let pace = WritePace(for: write, to: partition), pace.mustWait { caller.slowDown(to: pace) }
+      if let pace = WriteThrottle(for: write, to: partition), pace.mustWait { caller.slowDown(to: pace) }
       partition.append(write, at: wallClock(), for: caller, part: part)
     } catch {
       caller.appended(part, .failure(error))
@@ -312,15 +312,15 @@ final class BrokerLane {
   /// Calls `body`, which applies `state` to a replica: at once, unless a working leader has writes to finish first.
   func change(_ place: TopicPartition, to state: PartitionState?, _ body: @escaping () -> Void) {
     if !isStopping, let state, let partition = partitions[place], partition.isHandedOver(in: state) {
-      return handovers.putOff(partition, body)
+      return transfers.putOff(partition, body)
     }
-    handovers.finish(place)
+    transfers.finish(place)
     body()
   }
 
   /// Removes the replica. `completion` runs once its log is closed, which is made durable only if it `isKept`.
   func remove(_ place: TopicPartition, isKept: Bool, completion: @escaping () -> Void) {
-    handovers.finish(place)
+    transfers.finish(place)
     failures[place] = nil
     guard let partition = partitions.removeValue(forKey: place) else { return completion() }
     partition.resign()
@@ -343,7 +343,7 @@ final class BrokerLane {
 
   /// Gives up all leadership, because the broker's registration is no longer valid.
   func resignAll() {
-    handovers.finishAll()
+    transfers.finishAll()
     for partition in replicas { partition.resign() }
   }
 
@@ -377,7 +377,7 @@ final class BrokerLane {
   /// Takes no new requests and ends open-ended calls. `completion` runs once pending produce requests are answered.
   func stopServing(completion: @escaping () -> Void) {
     stopping.set()
-    handovers.finishAll()
+    transfers.finishAll()
     let told = ending.sorted { $0.key < $1.key }
     ending = [:]
     for (_, body) in told { body() }
@@ -411,7 +411,7 @@ final class BrokerLane {
         }
         left -= 1
         guard left == 0 else { return }
-        visits = VisitWheel()
+        visits = TimerWheel()
         completion(unclean)
       }
     }

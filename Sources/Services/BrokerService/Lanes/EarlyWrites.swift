@@ -67,5 +67,5 @@ struct EarlyWrites {
 
 extension Refusal {
   /// True if the write was refused because earlier writes of its producer are missing.
-  var isForWantOfEarlierWrites: Bool { reason == .outOfOrderSequence || reason == .unknownProducerID }
+  var isSequenceGap: Bool { reason == .outOfOrderSequence || reason == .unknownProducerID }
 }

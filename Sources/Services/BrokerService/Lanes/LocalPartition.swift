@@ -40,7 +40,7 @@ final class LocalPartition {
   private var readTurn = 0
   private var roleTurn = 0
   /// The number of bytes to read after a crash, as last reported to the lane.
-  private var bytesBehindCheckpoint = 0
+  private var reportedBytesSinceCheckpoint = 0
   private var early = EarlyWrites()
   /// When this replica was last read from while it was a follower.
   private var readAsFollower: Instant?
@@ -56,7 +56,7 @@ final class LocalPartition {
   private static let turnsToRest = 10
   /// Nil while no reader has waited since the last rest.
   private var readers: Waiters?
-  private var ear: LogEar?
+  private var ownerProxy: LogOwnerProxy?
 
   init(
     _ opened: OpenedLog, in folder: UUID128, on lane: BrokerLane, of broker: BrokerID, _ assignment: ReplicaAssignment
@@ -67,8 +67,8 @@ final class LocalPartition {
     state = Partition(
       id: assignment.place, topic: assignment.topic, broker: broker, configuration: assignment.configuration,
       log: log.ends, highWatermark: log.highWatermark)
-    ear = LogEar(self)
-    log.owner = ear
+    ownerProxy = LogOwnerProxy(self)
+    log.owner = ownerProxy
     update(assignment)
   }
 
@@ -85,7 +85,7 @@ final class LocalPartition {
 
   /// How long a reader should rest after a read: only if it has much more to read and others need the processor.
   func rest(afterReading read: LogRead) -> Duration {
-    guard log.bytesBehind(read.next) >= ReplayPace.bytesBehindMin else { return .zero }
+    guard log.bytesAfter(read.next) >= ReplayThrottle.bytesBehindMin else { return .zero }
     return lane.replayPace.rest(
       afterReading: read.batches.count, at: loop.now, writtenBytes: lane.writtenBytes, waited: processorWait)
   }
@@ -150,7 +150,7 @@ final class LocalPartition {
   }
 
   private func refused(_ append: Append, _ refusal: Refusal) {
-    guard refusal.isForWantOfEarlierWrites, let producer = append.write?.numberedBy else {
+    guard refusal.isSequenceGap, let producer = append.write?.numberedBy else {
       return append.caller.appended(append.part, .failure(refusal))
     }
     let write = EarlyWrites.Write(append: append, producer: producer, refusal: refusal)
@@ -162,8 +162,8 @@ final class LocalPartition {
   private func refuse(_ write: EarlyWrites.Write) {
     lane.whenUpToDate { [self] isUpToDate in
       guard isUpToDate, isToldToLead, case .leader(let leadership) = state.role, leadership.isFollowedByAll else {
-        let words = "\(write.refusal.message) here, but another replica may have more"
-        return write.answer(.failure(Refusal(.leaderNotAvailable, words)))
+        let message = "\(write.refusal.message) here, but another replica may have more"
+        return write.answer(.failure(Refusal(.leaderNotAvailable, message)))
       }
       write.answer(.failure(write.refusal))
     }
@@ -198,13 +198,13 @@ final class LocalPartition {
     if isBeingHandedOver {
       return Refusal(.leaderNotAvailable, "\(state.name) is being handed over to another broker")
     }
-    if case .failed(let failure) = log.state { return refusal(failure) }
+    if case .failed(let failure) = log.state { return report(failure) }
     return lackOfRoom(for: write)
   }
 
   /// True if another broker is about to lead. No new writes are begun, so that none is left unfinished.
   private var isBeingHandedOver: Bool {
-    (lane.isHandingOver && hasOthersInSync || lane.handovers.contains(place)) && state.leaderEpoch != nil
+    (lane.isHandingOver && hasOthersInSync || lane.transfers.contains(place)) && state.leaderEpoch != nil
   }
 
   /// True if a caller still waits for a write to a partition that is being handed over.
@@ -222,7 +222,7 @@ final class LocalPartition {
 
   /// Handles an event. `batches` are the bytes of those that it names.
   private func handle(
-    _ event: PartitionEvent, with batches: Handful<ByteSlice> = .none, at now: Timestamp = wallClock()
+    _ event: PartitionEvent, with batches: SmallArray<ByteSlice> = .none, at now: Timestamp = wallClock()
   ) {
     perform(take(event, at: now), with: batches, at: now)
   }
@@ -243,7 +243,7 @@ final class LocalPartition {
   }
 
   private func perform(
-    _ effects: consuming [PartitionEffect], with batches: Handful<ByteSlice> = .none, at now: Timestamp
+    _ effects: consuming [PartitionEffect], with batches: SmallArray<ByteSlice> = .none, at now: Timestamp
   ) {
     var batches = batches
     for index in effects.indices { perform(effects[index], with: &batches, at: now) }
@@ -251,7 +251,7 @@ final class LocalPartition {
     lane.spareEffects.append(effects)
   }
 
-  private func perform(_ effect: PartitionEffect, with batches: inout Handful<ByteSlice>, at now: Timestamp) {
+  private func perform(_ effect: PartitionEffect, with batches: inout SmallArray<ByteSlice>, at now: Timestamp) {
     switch effect {
     case .append(let batch): if !batches.isEmpty, !append(batch, batches[batch.index], at: now) { batches = .none }
     case .acknowledge(let id, let acknowledgement):
@@ -272,9 +272,9 @@ final class LocalPartition {
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
     case .syncLog: log.syncNow()
-    case .cutLog(let end): log.truncate(to: end) { [weak self] in self?.logCut($0.map { _ in () }) }
+    case .truncateLog(let end): log.truncate(to: end) { [weak self] in self?.logTruncated($0.map { _ in () }) }
     case .emptyLog(let start, let producers):
-      log.restart(at: start, producers: producers, now: now) { [weak self] in self?.logCut($0) }
+      log.restart(at: start, producers: producers, now: now) { [weak self] in self?.logTruncated($0) }
     case .moveLogStart(let start): log.deleteRecords(before: start) { _ in }
     case .reportDamage(let refusal): contradicted(refusal)
     }
@@ -288,7 +288,7 @@ final class LocalPartition {
     wakeAll()
   }
 
-  /// Returns false if the log has refused the batch, so that those behind it have no place either.
+  /// Returns false if the log has refused the batch, so that those after it have no place either.
   private func append(_ batch: AppendBatch, _ bytes: ByteSlice, at now: Timestamp) -> Bool {
     do throws(LogFailure) {
       let appended = try log.append(
@@ -314,14 +314,14 @@ final class LocalPartition {
     chooseCaching()
     suspendWhileHanging()
     resumeWithRoom()
-    if !early.isEmpty, !lane.isStopping, WritePace(of: self).mustWait { early.prolong(at: loop.now) }
+    if !early.isEmpty, !lane.isStopping, WriteThrottle(of: self).mustWait { early.prolong(at: loop.now) }
     for write in early.takeLate(at: loop.now) { refuse(write) }
     let now = wallClock()
     // Their callers have been answered. Retries would pile up here while too few replicas are in sync.
     let late = appends.ids { $0.until + ProduceOperation.timeoutMax < loop.now }
     if !late.isEmpty { perform(decide(.produceTimedOut(late), at: now), at: now) }
     perform(decide(.timeElapsed, at: now), at: now)
-    noteBehindCheckpoint(log.bytesSinceCheckpoint)
+    noteBytesSinceCheckpoint(log.bytesSinceCheckpoint)
     var turns = turnsToVisit
     let turnsToRest = max(eventTurn, readTurn) + Self.turnsToRest - lane.visitTurn
     if turnsToRest > 0 {
@@ -340,7 +340,7 @@ final class LocalPartition {
   /// follower has everything, there is nothing to decide.
   private var turnsToVisit: Int? {
     let quiet = lane.visitTurn - eventTurn
-    if quiet < Self.restlessTurns && hasOtherReplicas || !early.isEmpty || log.wantsMending { return 1 }
+    if quiet < Self.restlessTurns && hasOtherReplicas || !early.isEmpty || log.needsRepair { return 1 }
     if !deletions.isEmpty || state.hasUnsettledStart || isSuspended { return 1 }
     switch state.role {
     case .leader(let leadership):
@@ -348,10 +348,10 @@ final class LocalPartition {
       guard leadership.replicas.count > 1, quiet <= lagTurns else { return nil }
       return leadership.highWatermark < log.logEndOffset || lane.visitTurn - roleTurn <= lagTurns ? 1 : nil
     case .follower:
-      if state.watchesTime || !holdsAll { return 1 }
+      if state.needsTicks || !holdsAll { return 1 }
       // Not every turn, so that it can rest.
       if awaitsRoom { return 2 }
-      guard !log.passesCache, let readAsFollower else { return nil }
+      guard !log.bypassesCache, let readAsFollower else { return nil }
       return Int((readAsFollower + Self.readersPatience - loop.now) / BrokerLane.visitInterval) + 1
     case .leaderless, .failed: return nil
     }
@@ -366,8 +366,8 @@ final class LocalPartition {
 
   /// Bypasses the page cache when writing to a follower that nobody reads from.
   private func chooseCaching() {
-    guard case .follower = state.role else { return log.passesCache = false }
-    log.passesCache = readAsFollower.map { loop.now - $0 > Self.readersPatience } ?? true
+    guard case .follower = state.role else { return log.bypassesCache = false }
+    log.bypassesCache = readAsFollower.map { loop.now - $0 > Self.readersPatience } ?? true
   }
 
   /// Stops following while the disk hangs. The leader limits what is in flight for all replicas together, so what cannot
@@ -399,15 +399,15 @@ final class LocalPartition {
   /// Takes a checkpoint, so that less has to be read after a crash.
   func takeCheckpoint() {
     log.takeCheckpoint()
-    noteBehindCheckpoint(log.bytesSinceCheckpoint)
+    noteBytesSinceCheckpoint(log.bytesSinceCheckpoint)
   }
 
   /// Called when the replica leaves this lane: there is nothing left to read after a crash.
-  func leave() { noteBehindCheckpoint(0) }
+  func leave() { noteBytesSinceCheckpoint(0) }
 
-  private func noteBehindCheckpoint(_ bytes: Int) {
-    lane.noteBehindCheckpoint(place, bytes, before: bytesBehindCheckpoint)
-    bytesBehindCheckpoint = bytes
+  private func noteBytesSinceCheckpoint(_ bytes: Int) {
+    lane.noteBytesSinceCheckpoint(place, bytes, before: reportedBytesSinceCheckpoint)
+    reportedBytesSinceCheckpoint = bytes
   }
 
   // MARK: Deleting
@@ -415,7 +415,7 @@ final class LocalPartition {
   /// Deletes the records before `offset`, or all acknowledged ones if it is nil. Answers with the new first offset once
   /// no in-sync replica has the deleted records any more.
   func deleteRecords(before offset: Offset?, completion: @escaping (Result<Offset, Refusal>) -> Void) {
-    let id = appends.nameOfAnother()
+    let id = appends.makeUntrackedID()
     deletions[id] = completion
     handle(.deletionReceived(id, before: offset))
   }
@@ -446,7 +446,7 @@ final class LocalPartition {
 
   /// Takes batches from the leader, whose bytes have been checked, or just a new high watermark.
   func leaderDelivered(_ delivery: Delivery) {
-    let id = appends.nameOfAnother()
+    let id = appends.makeUntrackedID()
     handle(
       .batchesReceived(
         ReplicaBatches(
@@ -462,8 +462,8 @@ final class LocalPartition {
 
   func logProgressed(_ failure: LogFailure?) {
     if let failure {
-      guard log.state.isLasting else { return fail(refusal(failure)) }
-      handle(.appendsGivenUp(refusal(failure), log.ends))
+      guard log.state.isUsable else { return fail(report(failure)) }
+      handle(.appendsDiscarded(report(failure), log.ends))
     } else {
       handle(.logAdvanced(log.ends))
     }
@@ -473,8 +473,8 @@ final class LocalPartition {
 
   /// Handles a failed compaction. Running out of disk space is harmless here: compaction is retried.
   func compactionFailed(_ failure: LogFailure) {
-    guard failure.isPassing else {
-      _ = refusal(failure)
+    guard failure.isTransient else {
+      report(failure)
       return
     }
     lane.logger.once(
@@ -486,13 +486,13 @@ final class LocalPartition {
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
   /// A role that was assigned during the cut begins now.
-  private func logCut(_ result: Result<Void, LogFailure>) {
+  private func logTruncated(_ result: Result<Void, LogFailure>) {
     switch result {
-    case .success: changeRole(by: .logCut(log.ends))
-    case .failure(let failure) where failure.isPassing:
-      _ = refusal(failure)
-      changeRole(by: .cutPutOff(log.ends))
-    case .failure(let failure): fail(refusal(failure))
+    case .success: changeRole(by: .logTruncated(log.ends))
+    case .failure(let failure) where failure.isTransient:
+      report(failure)
+      changeRole(by: .truncationDeferred(log.ends))
+    case .failure(let failure): fail(report(failure))
     }
   }
 
@@ -504,8 +504,8 @@ final class LocalPartition {
     }
   }
 
-  /// Turns a failure of the log into a refusal for callers. Lasting failures are reported to the coordinator.
-  func refusal(_ failure: LogFailure) -> Refusal {
+  /// Logs a failure of the log, tells the coordinator if it is permanent, and returns the refusal for callers.
+  @discardableResult func report(_ failure: LogFailure) -> Refusal {
     if case .deleted(let offset) = failure { return outOfRange(offset) }
     if case .closed = failure { return failure.refusal(state.name) }
     // That is back-pressure, and no error of the log.
@@ -524,7 +524,7 @@ final class LocalPartition {
   }
 
   private func reportDamage(_ refusal: Refusal) {
-    let end = LogReach(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset)
+    let end = OffsetAndEpoch(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset)
     lane.health.damaged(
       place, ReplicaDamage(refusal, end: end, leaderEpoch: assignedEpoch, registration: state.own.epoch))
   }
@@ -544,7 +544,7 @@ final class LocalPartition {
   func bounds(from offset: Offset, mayFollow: Bool) throws(Refusal) -> ReadBounds {
     if mayFollow, case .follower = state.role {
       readAsFollower = loop.now
-      log.passesCache = false
+      log.bypassesCache = false
       if visitTurn == .max { visitTurn = lane.visit(self, in: turnsToVisit ?? 1) }
     }
     if offset < log.logEndOffset {
@@ -553,7 +553,7 @@ final class LocalPartition {
       if visitTurn == .max { visitTurn = lane.visit(self, in: Self.turnsToRest) }
     }
     do { return try state.bounds(from: offset, mayFollow: mayFollow) } catch {
-      guard isBehindEnd(offset, error), !lane.lease.holds else { throw error }
+      guard isBeyondEnd(offset, error), !lane.lease.holds else { throw error }
       throw anotherMayLead(offset)
     }
   }
@@ -564,7 +564,7 @@ final class LocalPartition {
     from offset: Offset, mayFollow: Bool, completion: @escaping (Result<ReadBounds, Refusal>) -> Void
   ) {
     let bounds = Result { () throws(Refusal) in try self.bounds(from: offset, mayFollow: mayFollow) }
-    guard case .failure(let refusal) = bounds, isBehindEnd(offset, refusal) else { return completion(bounds) }
+    guard case .failure(let refusal) = bounds, isBeyondEnd(offset, refusal) else { return completion(bounds) }
     lane.whenUpToDate { [self] isUpToDate in
       guard isUpToDate, isToldToLead else {
         return completion(.failure(anotherMayLead(offset)))
@@ -573,7 +573,7 @@ final class LocalPartition {
     }
   }
 
-  private func isBehindEnd(_ offset: Offset, _ refusal: Refusal) -> Bool {
+  private func isBeyondEnd(_ offset: Offset, _ refusal: Refusal) -> Bool {
     refusal.reason == .offsetOutOfRange && offset > log.logEndOffset
   }
 

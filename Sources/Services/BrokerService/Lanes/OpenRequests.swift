@@ -29,7 +29,7 @@ struct OpenRequests<Value> {
   }
 
   /// An id for a request that is stored elsewhere.
-  mutating func nameOfAnother() -> RequestID { nextID(at: Int(UInt32.max)) }
+  mutating func makeUntrackedID() -> RequestID { nextID(at: Int(UInt32.max)) }
 
   /// Changes the request, unless it has been answered.
   mutating func change(_ id: RequestID, _ body: (inout Value) -> Void) {

@@ -68,7 +68,7 @@ extension LocalPartition {
 
   /// Queues the log for compaction if it is due.
   func compactIfDue(by compactor: Compactor) {
-    if log.hasPutOffRetention { applyRetention() }
+    if log.hasDeferredRetention { applyRetention() }
     if mayRemoveRecords { log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark) }
   }
 

@@ -24,7 +24,7 @@ final class Waiters {
   /// An empty list for those that begin to wait while the others are called.
   private var spare: [Waiter] = []
   private var lastNumber = 0
-  private var pace = WakePace()
+  private var pace = WakeThrottle()
   private var isCallComing = false
 
   var isEmpty: Bool { waiting.isEmpty }
@@ -35,7 +35,7 @@ final class Waiters {
     return Ticket(waiters: self, number: lastNumber)
   }
 
-  /// Calls few at once, and many as `WakePace` says: at the earliest after what this tick has to send, such as the
+  /// Calls few at once, and many as `WakeThrottle` says: at the earliest after what this tick has to send, such as the
   /// writer's acknowledgement.
   func callPaced(on loop: EventLoop) {
     guard !isCallComing else { return }

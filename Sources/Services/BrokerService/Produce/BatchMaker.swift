@@ -10,7 +10,7 @@ internal import RecordBatch
 struct BatchMaker {
   private let configuration: TopicConfiguration
   private let now: Timestamp
-  private let memory: ByteCutter
+  private let memory: ChunkAllocator
   private var producer: ProducerStamp?
   /// An upper bound for the size of the records still to come.
   private var bytesLeft: Int
@@ -20,13 +20,13 @@ struct BatchMaker {
   /// How much larger the batch might be if its request had arrived at another time. A retry must be cut in the same places.
   private var slackBytes = 0
   private var room: (storage: ByteStorage, offset: Int, count: Int)?
-  private(set) var batches = Handful<ByteSlice>.none
-  private(set) var headers = Handful<RecordBatchHeader>.none
+  private(set) var batches = SmallArray<ByteSlice>.none
+  private(set) var headers = SmallArray<RecordBatchHeader>.none
 
   /// `bytesMax` is the sum of `sizeMax` over all records.
   init(
     _ configuration: TopicConfiguration, _ producer: ProducerStamp?, at now: Timestamp, bytesMax: Int,
-    memory: ByteCutter
+    memory: ChunkAllocator
   ) {
     self.configuration = configuration
     self.producer = producer
@@ -88,7 +88,7 @@ struct BatchMaker {
     } else {
       try compress(UnsafeRawBufferPointer(rebasing: batch[RecordBatchHeader.byteCount..<writer.sizeInBytes]))
     }
-    producer = producer?.behind(writer.recordsCount)
+    producer = producer?.advanced(by: writer.recordsCount)
     writer = RecordBatchWriter()
     self.room = nil
   }

@@ -5,9 +5,9 @@ internal import RecordBatch
 
 /// Validated batches for one partition.
 struct BatchesToAppend: Sendable {
-  let batches: Handful<ByteSlice>
+  let batches: SmallArray<ByteSlice>
   /// The headers of `batches`.
-  let headers: Handful<RecordBatchHeader>
+  let headers: SmallArray<RecordBatchHeader>
   let acks: Acks
   let leaderEpoch: LeaderEpoch?
   /// The writer epoch of a group shard's owner.
@@ -25,12 +25,12 @@ protocol AppendCaller: AnyObject {
   /// `part` is the number that the caller gave to the append.
   func appended(_ part: Int, _ outcome: Result<ProduceAcknowledgement, Refusal>)
   /// Called before that if the disk is behind.
-  func slowDown(to pace: WritePace)
+  func slowDown(to pace: WriteThrottle)
 }
 
 extension AppendCaller {
   /// Callers without a connection of their own cannot be slowed down.
-  func slowDown(to pace: WritePace) {}
+  func slowDown(to pace: WriteThrottle) {}
 }
 
 /// Records whose callers wait for an answer. A lane watches their deadline, and does not stop before they are answered.

@@ -3,7 +3,7 @@ internal import Synchronization
 
 /// A stream's writes on their way to a partition on another loop, none of which waits for the one before.
 ///
-/// They arrive in order. But one that is refused there may still be written by another leader, so all behind it must
+/// They arrive in order. But one that is refused there may still be written by another leader, so all after it must
 /// be turned back too, or they would overtake it.
 final class Convoy: Sendable {
   private let first = Mutex<Refusal?>(nil)

@@ -161,6 +161,6 @@ final class ForwardWindow<Write: QueuedWrite> {
 extension ProducerStamp {
   /// True if `other` is a later stamp of the same producer and epoch.
   fileprivate func precedes(_ other: ProducerStamp) -> Bool {
-    id == other.id && epoch == other.epoch && ProducerStates.isBehind(other.baseSequence, baseSequence)
+    id == other.id && epoch == other.epoch && ProducerStates.isAfter(other.baseSequence, baseSequence)
   }
 }

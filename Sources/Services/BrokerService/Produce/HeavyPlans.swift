@@ -37,7 +37,7 @@ final class HeavyPlans {
         let reason = "\(grownBytes) bytes of decompressed records are waiting to be written"
         finish(.failure(Refusal(.resourceExhausted, reason)))
       } else {
-        besideLoop(loop, work, completion: finish)
+        runOffLoop(loop, work, completion: finish)
       }
     }
   }

@@ -16,7 +16,7 @@ struct ProduceForwarding: Sendable {
 
   let calls: BrokerCalls
   let context: CallContext
-  let topic: CalledTopic
+  let topic: ResolvedTopic
   /// At least one. Several only if none names a producer.
   var writes: [PartitionWrite]
   let acks: Acks
@@ -48,7 +48,7 @@ struct ProduceForwarding: Sendable {
       let (whole, node) = try await send(after: failure)
       return outcomes(of: whole, by: node)
     } catch {
-      guard writes.count > 1, error.reason.isOfContent else { return writes.map { _ in .failure(error) } }
+      guard writes.count > 1, error.reason.isCausedByContent else { return writes.map { _ in .failure(error) } }
       return await runInHalves()
     }
   }
@@ -84,13 +84,13 @@ struct ProduceForwarding: Sendable {
     do {
       return try await calls.routing.route(
         context, until: deadline, patience: patience, after: failure,
-        responsible: { () throws(Refusal) in try calls.responsible(for: place) }, mayRepeat: mayRepeat,
+        responsible: { () throws(Refusal) in try calls.responsible(for: place) }, mayRetry: mayRetry,
         local: appendHere
       ) { channel, options in
         let response = try await channel.respond(NewswireV1.Broker.produce, request(), options: options)
         return try response.map { _ in try answer(in: response) }
       }
-    } catch let status as Status where CallRouting.leavesOutcomeOpen(status) {
+    } catch let status as Status where CallRouting.leavesOutcomeUnknown(status) {
       throw Refusal(.outcomeUnknown, "the records may or may not have reached the leader: \(status.message)")
     } catch {
       let refusal = Refusal(error)
@@ -111,7 +111,7 @@ struct ProduceForwarding: Sendable {
     return (part, response.trailers.first(CallRouting.nodeKey) ?? calls.nodeName)
   }
 
-  private func mayRepeat(_ error: any Error) -> Bool {
+  private func mayRetry(_ error: any Error) -> Bool {
     let refusal = (error as? Refusal) ?? (error as? Status)?.refusal
     // The leader's server ends a call at its deadline, whatever has become of the records.
     let didNotArrive =
@@ -123,14 +123,14 @@ struct ProduceForwarding: Sendable {
     // would turn the refusal into doubt.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
     if let refusal, calls.isLeaderBehind(refusal, of: place) { return true }
-    guard isNumbered else { return CallRouting.isPassing(error) && didNotArrive }
+    guard isNumbered else { return CallRouting.isResolvedByFailover(error) && didNotArrive }
     return switch refusal?.reason {
     case .outcomeUnknown: true
     // The records may still be in the old leader's log, and come back with it.
     case .notEnoughReplicas: doubt.isSet
     // The leader is about to give way to a replica that may have them.
     case .diskFailed, .dataCorrupt: doubt.isSet && calls.view.image.partition(place)?.isr.count ?? 0 > 1
-    default: CallRouting.isPassing(error)
+    default: CallRouting.isResolvedByFailover(error)
     }
   }
 
@@ -141,7 +141,7 @@ struct ProduceForwarding: Sendable {
 
   private func appendHere() async throws -> (NewswireV1.ProducedPartition, String) {
     let batches = BatchesToAppend(
-      batches: Handful(writes.flatMap(\.batches)), headers: Handful(writes.flatMap(\.headers)), acks: acks,
+      batches: SmallArray(writes.flatMap(\.batches)), headers: SmallArray(writes.flatMap(\.headers)), acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
     let outcome: ProduceAcknowledgement = try await calls.lanes.on(place) { partition, completion in
       partition.append(batches, at: wallClock(), for: WaitingTask(completion))
@@ -162,7 +162,7 @@ struct ProduceForwarding: Sendable {
 
 extension ErrorReason {
   /// True for refusals of a whole request, before anything is appended, that a single batch or record can cause.
-  var isOfContent: Bool { [.invalidRequest, .messageTooLarge, .corruptRecordBatch, .unsupported].contains(self) }
+  var isCausedByContent: Bool { [.invalidRequest, .messageTooLarge, .corruptRecordBatch, .unsupported].contains(self) }
 }
 
 /// Resumes a task that waits for one append.

@@ -28,10 +28,10 @@ final class ProduceOperation {
   final class Part: QueuedWrite {
     fileprivate let operation: ProduceOperation
     fileprivate let index: Int
-    fileprivate let topic: CalledTopic
+    fileprivate let topic: ResolvedTopic
     fileprivate let write: PartitionWrite
 
-    fileprivate init(_ operation: ProduceOperation, _ index: Int, _ topic: CalledTopic) {
+    fileprivate init(_ operation: ProduceOperation, _ index: Int, _ topic: ResolvedTopic) {
       self.operation = operation
       self.index = index
       self.topic = topic
@@ -63,7 +63,7 @@ final class ProduceOperation {
   private var leaderEpoch: Int32?
   private var writerEpoch: Int64?
   private var acks = Acks.all
-  private var topic: CalledTopic?
+  private var topic: ResolvedTopic?
   private var parts: [NewswireV1.ProducedPartition] = []
   private var writes: [PartitionWrite] = []
   /// What recompressing has added to the request's size, as counted by the lane.
@@ -78,7 +78,7 @@ final class ProduceOperation {
   /// Set when the call ends unanswered. Nil unless it has been forwarded.
   private var abandoned: Latch?
   /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
-  private var isHandOverAwaited = false
+  private var isDispatchAwaited = false
   /// Keeps the order of the stream's writes.
   private var window: Window?
   /// The places in that window of the parts on their way to other brokers.
@@ -115,7 +115,7 @@ final class ProduceOperation {
     correlationID = request.correlationID
     leaderEpoch = request.leaderEpoch
     writerEpoch = request.writerEpoch
-    isHandOverAwaited = window != nil
+    isDispatchAwaited = window != nil
     tickets = window == nil ? nil : [:]
     arrived = loop.now
     (answeredBy, abandoned) = (nil, nil)
@@ -139,7 +139,7 @@ final class ProduceOperation {
     }
   }
 
-  private func plan(_ request: NewswireV1.ProduceRequest, _ topic: CalledTopic) throws(Refusal) {
+  private func plan(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
     var keyless = PartitionIndex(0)
     if request.hasKeyless {
       let turn = lane.keylessTurns.turn(for: request.records.sizeMax, in: topic, at: arrived)
@@ -168,14 +168,14 @@ final class ProduceOperation {
   }
 
   private func planBesideLoop(
-    _ request: NewswireV1.ProduceRequest, _ topic: CalledTopic, at now: Timestamp, keyless: PartitionIndex,
+    _ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic, at now: Timestamp, keyless: PartitionIndex,
     isRepacking: Bool
   ) {
     let receivedBytes = request.batches.count
     lane.heavyPlans.add(repacksTo: isRepacking ? topic.configuration.codec : nil, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
-        try ProducePlan.add(request, to: &writes, topic: topic, now: now, keyless: keyless, memory: ByteCutter())
+        try ProducePlan.add(request, to: &writes, topic: topic, now: now, keyless: keyless, memory: ChunkAllocator())
         return writes
       }
     } completion: { plan in
@@ -220,7 +220,7 @@ final class ProduceOperation {
 
   // MARK: Checks
 
-  private func check(_ request: NewswireV1.ProduceRequest) throws(Refusal) -> CalledTopic {
+  private func check(_ request: NewswireV1.ProduceRequest) throws(Refusal) -> ResolvedTopic {
     if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
     let topic = try lane.topic(called: request.topic, id: request.topicID)
     if topic.isInternal, context.callingNode == nil {
@@ -243,7 +243,7 @@ final class ProduceOperation {
 
   /// Checks the writer epoch. Group shards are written only by their owners, each with its epoch: nothing gets around
   /// the fence.
-  private func checkWriter(_ request: NewswireV1.ProduceRequest, of topic: CalledTopic) throws(Refusal) {
+  private func checkWriter(_ request: NewswireV1.ProduceRequest, of topic: ResolvedTopic) throws(Refusal) {
     guard topic.hasNumberedWriters else {
       guard writerEpoch == nil else {
         throw Refusal(.invalidRequest, "\"\(topic.name)\" does not use writer epochs", field: "writer_epoch")
@@ -286,9 +286,9 @@ final class ProduceOperation {
     return nil
   }
 
-  // MARK: Handing over
+  // MARK: Dispatching
 
-  private func beginWrites(_ topic: CalledTopic, arePacked: Bool) {
+  private func beginWrites(_ topic: ResolvedTopic, arePacked: Bool) {
     if let refusal = checkProducers() { return finish(.failure(refusal)) }
     if arePacked {
       packedBytes = writes.reduce(0) { $0 + $1.sizeInBytes }
@@ -301,12 +301,12 @@ final class ProduceOperation {
           partition: writes[index].partition.rawValue, recordCount: Int32(writes[index].recordCount),
           recordIndexes: writes[index].recordIndexes))
     }
-    guard let window, !window.isClear else { return handOver(topic) }
+    guard let window, !window.isClear else { return dispatch(topic) }
     let places = writes.filter { staysHere($0.partition, topic) }.map { topic.place($0.partition) }
-    window.whenFree(for: places) { [self] in handOver(topic) }
+    window.whenFree(for: places) { [self] in dispatch(topic) }
   }
 
-  private func handOver(_ topic: CalledTopic) {
+  private func dispatch(_ topic: ResolvedTopic) {
     guard !isAnswered else { return }
     for index in writes.indices {
       if staysHere(writes[index].partition, topic) {
@@ -318,14 +318,14 @@ final class ProduceOperation {
         forward([Part(self, index, topic)])
       }
     }
-    tellHandedOver(caller)
+    tellDispatched(caller)
   }
 
-  private func staysHere(_ partition: PartitionIndex, _ topic: CalledTopic) -> Bool {
+  private func staysHere(_ partition: PartitionIndex, _ topic: ResolvedTopic) -> Bool {
     topic.leader(of: partition) == calls.id || window?.hasConvoy(to: topic.place(partition)) == true
   }
 
-  private func append(_ index: Int, _ topic: CalledTopic) {
+  private func append(_ index: Int, _ topic: ResolvedTopic) {
     let write = BatchesToAppend(
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
@@ -368,7 +368,7 @@ final class ProduceOperation {
   // MARK: Other brokers
 
   /// Forwards a write that this broker has refused or left in doubt; in a stream, when it is its turn.
-  private func tryElsewhere(_ index: Int, _ topic: CalledTopic, after refusal: Refusal) {
+  private func tryElsewhere(_ index: Int, _ topic: ResolvedTopic, after refusal: Refusal) {
     let isInDoubt = refusal.reason == .outcomeUnknown
     let part = Part(self, index, topic)
     // Later writes may already be waiting at the next leader for one that is in doubt.
@@ -436,10 +436,10 @@ final class ProduceOperation {
   // MARK: The answer
 
   /// Lets the stream begin its next request.
-  private func tellHandedOver(_ caller: Caller?) {
-    guard isHandOverAwaited, case .stream(let stream, _) = caller else { return }
-    isHandOverAwaited = false
-    stream.wasHandedOver()
+  private func tellDispatched(_ caller: Caller?) {
+    guard isDispatchAwaited, case .stream(let stream, _) = caller else { return }
+    isDispatchAwaited = false
+    stream.wasDispatched()
   }
 
   /// Refuses one part. If it is the only one, the whole request is refused; otherwise the others go on.
@@ -455,7 +455,7 @@ final class ProduceOperation {
     if unanswered == 0, let topic { succeed(topic) }
   }
 
-  private func succeed(_ topic: CalledTopic) {
+  private func succeed(_ topic: ResolvedTopic) {
     finish(
       .success(
         API.ProduceResponse(
@@ -481,14 +481,14 @@ final class ProduceOperation {
     }
     // A request that has expired holds up no others.
     if let tickets = tickets.take() { for ticket in tickets.values { window?.leave(ticket) } }
-    tellHandedOver(caller)
+    tellDispatched(caller)
     (window, topic) = (nil, nil)
     if !answeredParts.isEmpty { answeredParts = [] }
   }
 }
 
 extension ProduceOperation: AppendCaller, AwaitedProduce {
-  func slowDown(to pace: WritePace) { if isAwaited { context.pauseConnection { pace.mustWait } } }
+  func slowDown(to pace: WriteThrottle) { if isAwaited { context.pauseConnection { pace.mustWait } } }
 }
 
 extension ProduceOperation {
@@ -502,51 +502,5 @@ extension ProduceOperation {
       return API.ProduceResponse(
         correlationID: correlationID, topic: topic?.name ?? "", topicID: topic?.id ?? [], error: error)
     }
-  }
-}
-
-extension NewswireV1.ProducedPartition {
-  /// Says where the records are, unless the caller has not asked for that.
-  mutating func fill(_ outcome: ProduceAcknowledgement, for acks: Acks) {
-    guard acks != .none else { return }
-    baseOffset = outcome.baseOffset?.rawValue ?? -1
-    leaderEpoch = outcome.leaderEpoch.rawValue
-    timestampMs = outcome.maxTimestamp.rawValue
-    replicas = Int32(outcome.replicas)
-    replicasSynced = Int32(outcome.replicasSynced)
-    logStartOffset = outcome.logStartOffset.rawValue
-    duplicate = outcome.isRepeated
-  }
-}
-
-extension ErrorReason {
-  /// True for refusals made before anything was appended, which another leader may not repeat.
-  var comesBeforeAppending: Bool { self == .notLeader || self == .leaderNotAvailable }
-}
-
-extension Acks {
-  /// Nil for a number that the protocol does not have.
-  init?(_ wire: NewswireV1.Acks) {
-    switch wire {
-    case .unspecified, .all: self = .all
-    case .leader: self = .leader
-    case .none: self = .none
-    default: return nil
-    }
-  }
-
-  var wire: NewswireV1.Acks {
-    switch self {
-    case .all: .all
-    case .leader: .leader
-    case .none: .none
-    }
-  }
-}
-
-extension Refusal {
-  /// The answer to a produce request whose time has run out.
-  static func unacknowledged(within patience: Duration) -> Refusal {
-    Refusal(.outcomeUnknown, "the records were not acknowledged within \(patience)")
   }
 }

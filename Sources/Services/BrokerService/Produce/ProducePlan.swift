@@ -8,8 +8,8 @@ internal import RecordBatch
 /// One partition's part of a produce request: whole, validated batches.
 struct PartitionWrite: Sendable {
   let partition: PartitionIndex
-  let batches: Handful<ByteSlice>
-  let headers: Handful<RecordBatchHeader>
+  let batches: SmallArray<ByteSlice>
+  let headers: SmallArray<RecordBatchHeader>
   let recordCount: Int
   /// The positions of these records in the request; empty if it is all of them.
   var recordIndexes: [Int32] = []
@@ -40,8 +40,8 @@ enum ProducePlan {
   /// Validates `request` and adds its parts to `writes`, sorted by partition. `keyless` is the partition for records
   /// without a key. `allowance` bounds decompression. Batches built from plain records are allocated in `memory`.
   static func add(
-    _ request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], topic: CalledTopic, now: Timestamp,
-    keyless: PartitionIndex, allowance: UnpackAllowance? = nil, memory: ByteCutter
+    _ request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], topic: ResolvedTopic, now: Timestamp,
+    keyless: PartitionIndex, allowance: DecompressionBudget? = nil, memory: ChunkAllocator
   ) throws(Refusal) {
     if let batches = request.batches.slice, !batches.isEmpty {
       guard request.records.isEmpty else {
@@ -110,10 +110,11 @@ enum ProducePlan {
   // MARK: Batches
 
   private static func write(
-    _ bytes: ByteSlice, to partition: PartitionIndex, _ configuration: TopicConfiguration, _ allowance: UnpackAllowance
+    _ bytes: ByteSlice, to partition: PartitionIndex, _ configuration: TopicConfiguration,
+    _ allowance: DecompressionBudget
   ) throws(Refusal) -> PartitionWrite {
-    var headers = Handful<RecordBatchHeader>.none
-    var batches = Handful<ByteSlice>.none
+    var headers = SmallArray<RecordBatchHeader>.none
+    var batches = SmallArray<ByteSlice>.none
     var position = 0
     while let range = try nextBatch(of: bytes, at: position) {
       let index = headers.count
@@ -150,7 +151,7 @@ enum ProducePlan {
 
   /// Validates a batch. Some of Kafka's clients rely on the broker to correct its greatest timestamp, which takes a copy.
   private static func validated(
-    _ bytes: ByteSlice, _ configuration: TopicConfiguration, _ allowance: UnpackAllowance
+    _ bytes: ByteSlice, _ configuration: TopicConfiguration, _ allowance: DecompressionBudget
   ) throws(RecordBatchError) -> (bytes: ByteSlice, header: RecordBatchHeader) {
     try bytes.withUnsafeBytes { raw throws(RecordBatchError) in
       let batch = try RecordBatchView(raw)
@@ -227,8 +228,8 @@ enum ProducePlan {
   // MARK: Records
 
   private static func addRecords(
-    of request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], _ topic: CalledTopic, _ now: Timestamp,
-    _ keyless: PartitionIndex, _ memory: ByteCutter
+    of request: NewswireV1.ProduceRequest, to writes: inout [PartitionWrite], _ topic: ResolvedTopic, _ now: Timestamp,
+    _ keyless: PartitionIndex, _ memory: ChunkAllocator
   ) throws(Refusal) {
     let records = request.records
     guard !records.isEmpty else {
@@ -256,7 +257,7 @@ enum ProducePlan {
 
   private static func write(
     _ records: [NewswireV1.Record], _ indexes: some Collection<Int>, isAll: Bool, to partition: PartitionIndex,
-    _ configuration: TopicConfiguration, _ now: Timestamp, _ producer: ProducerStamp?, _ memory: ByteCutter
+    _ configuration: TopicConfiguration, _ now: Timestamp, _ producer: ProducerStamp?, _ memory: ChunkAllocator
   ) throws(Refusal) -> PartitionWrite {
     let bytesMax = indexes.reduce(0) { $0 + records[$1].sizeMax }
     var maker = BatchMaker(configuration, producer, at: now, bytesMax: bytesMax, memory: memory)

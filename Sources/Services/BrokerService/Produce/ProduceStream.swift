@@ -12,7 +12,7 @@ internal import Transport
 final class ProduceStream: StreamHandler, DeferredWork {
   private enum Slot {
     /// In progress, with roughly this many bytes of records.
-    case underWay(Int)
+    case inFlight(Int)
     case answered(NewswireV1.ProduceResponse)
     /// Its records are in this batch, which knows its response.
     case sharing(StreamBatch)
@@ -52,7 +52,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
   /// The number of unanswered requests that are `unordered`.
   private var unorderedCount = 0
   /// Includes requests that have not been begun.
-  private var bytesUnderWay = 0
+  private var bytesInFlight = 0
   private var beginning = Beginning.nothing
   private var isPaused = false
   private var callerIsDone = false
@@ -106,19 +106,19 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
   private func beginUnordered(_ request: NewswireV1.ProduceRequest) {
     let bytes = request.recordBytes
-    bytesUnderWay += bytes
+    bytesInFlight += bytes
     unorderedCount += 1
     ProduceOperation.begin(request, for: .unordered(self, bytes: bytes), calls, on: lane)
   }
 
   private func enqueue(_ request: NewswireV1.ProduceRequest) {
     let bytes = request.recordBytes
-    bytesUnderWay += bytes
+    bytesInFlight += bytes
     if !open.isEmpty { open.removeAll(keepingCapacity: true) }
     waiting.append((.request(request), nextNumber))
-    slots.append(.underWay(bytes))
+    slots.append(.inFlight(bytes))
     beginNext()
-    if bytes >= WritePace.writeBytesMin { saveMemory() }
+    if bytes >= WriteThrottle.writeBytesMin { saveMemory() }
   }
 
   /// Adds the request's records to a batch. Returns false if the request is not fit for that.
@@ -130,7 +130,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
     small.takeTurn(on: lane)
     let batch = batch(for: small)
     batch.add(request, bytesMax: small.bytes, at: now)
-    bytesUnderWay += small.bytes
+    bytesInFlight += small.bytes
     slots.append(.sharing(batch))
     return true
   }
@@ -164,7 +164,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
   }
 
   /// Called when the latest request is on its way.
-  func wasHandedOver() {
+  func wasDispatched() {
     let isWaitedFor = beginning == .waits
     beginning = .nothing
     if isWaitedFor { beginNext() }
@@ -173,7 +173,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private var unansweredCount: Int { slots.count + unorderedCount }
 
   private func holdCaller() {
-    let isFull = unansweredCount >= Self.requestsMax || bytesUnderWay >= Self.bytesMax || !call.isWritable
+    let isFull = unansweredCount >= Self.requestsMax || bytesInFlight >= Self.bytesMax || !call.isWritable
     guard isFull != isPaused, !isOver else { return }
     isPaused = isFull
     if isFull { call.pauseReceiving() } else { call.resumeReceiving() }
@@ -192,11 +192,11 @@ final class ProduceStream: StreamHandler, DeferredWork {
   func answer(_ number: Int, _ response: NewswireV1.ProduceResponse) {
     guard !isOver else { return }
     switch slots[number - firstNumber] {
-    case .underWay(let bytes):
-      bytesUnderWay -= bytes
+    case .inFlight(let bytes):
+      bytesInFlight -= bytes
       slots[number - firstNumber] = .answered(response)
     case .sharing(let batch):
-      bytesUnderWay -= batch.bytes
+      bytesInFlight -= batch.bytes
       batch.answer(response, countingIn: calls.metrics, at: lane.loop.now)
     case .answered: return
     }
@@ -213,7 +213,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
   private func takeResponse(of slot: Slot) -> NewswireV1.ProduceResponse? {
     switch slot {
-    case .underWay: nil
+    case .inFlight: nil
     case .answered(let response): response
     case .sharing(let batch): batch.isAnswered ? batch.nextResponse() : nil
     }
@@ -223,7 +223,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
   func answerUnordered(_ response: NewswireV1.ProduceResponse, bytes: Int) {
     guard !isOver else { return }
     unorderedCount -= 1
-    bytesUnderWay -= bytes
+    bytesInFlight -= bytes
     call.send(response)
     holdCaller()
     finishIfDone()

@@ -82,7 +82,7 @@ final class SharedBatch {
     guard waitingNumber != nil else { return }
     switch outcome {
     case .success(let (whole, node)): acknowledge(whole, trailers: calls.trailers(for: node))
-    case .failure(let refusal) where refusal.reason.isOfContent: separate(after: refusal)
+    case .failure(let refusal) where refusal.reason.isCausedByContent: separate(after: refusal)
     case .failure(let refusal): refuse(refusal)
     }
     finish()

@@ -46,13 +46,13 @@ struct SharedRecords {
   }
 
   /// Closes the batch, and returns a copy of it in `memory`.
-  mutating func finish(in memory: ByteCutter) -> Batch {
+  mutating func finish(in memory: ChunkAllocator) -> Batch {
     let header = bytes.withUnsafeMutableBytes { writer.finish($0) }
     return Self.copy(bytes, header, to: memory)
   }
 
   /// Like `finish(in:)`, but the copy is compressed with `codec`.
-  mutating func finish(by codec: CompressionCodec, in memory: ByteCutter) throws(Refusal) -> Batch {
+  mutating func finish(by codec: CompressionCodec, in memory: ChunkAllocator) throws(Refusal) -> Batch {
     guard codec != .none else { return finish(in: memory) }
     do {
       let batch = try bytes.withUnsafeMutableBytes { bytes in
@@ -64,7 +64,7 @@ struct SharedRecords {
     } catch { throw Refusal(.internal, "cannot build a batch from the records: \(error)") }
   }
 
-  private static func copy(_ batch: [UInt8], _ header: RecordBatchHeader, to memory: ByteCutter) -> Batch {
+  private static func copy(_ batch: [UInt8], _ header: RecordBatchHeader, to memory: ChunkAllocator) -> Batch {
     let (storage, offset) = memory.room(for: header.sizeInBytes)
     (storage.base + offset).copyMemory(from: batch, byteCount: header.sizeInBytes)
     return (ByteSlice(storage, offset: offset, count: header.sizeInBytes), header)
@@ -83,7 +83,7 @@ struct SharedRecords {
 
 extension NewswireV1.ProduceResponse {
   /// Makes a response about a whole batch, which begins at `baseOffset`, the one for a share of it.
-  mutating func narrow(to share: SharedRecords.Share, from baseOffset: Int64, _ acks: Acks, _ topic: CalledTopic) {
+  mutating func narrow(to share: SharedRecords.Share, from baseOffset: Int64, _ acks: Acks, _ topic: ResolvedTopic) {
     correlationID = share.correlationID
     partitions[0].recordCount = Int32(share.records.count)
     guard acks != .none else { return }

@@ -17,7 +17,7 @@ struct SmallRequest {
   /// How far a timestamp may be ahead of the clock, in milliseconds; far less than a partition accepts.
   private static let timestampAheadMax: Int64 = 60_000
 
-  let topic: CalledTopic
+  let topic: ResolvedTopic
   let place: TopicPartition
   let leader: BrokerID
   let acks: Acks
@@ -25,7 +25,7 @@ struct SmallRequest {
   let patience: Duration
   /// An upper bound for the size of the records.
   let bytes: Int
-  private let turn: KeylessTurns.Turn?
+  private let turn: KeylessPartitioner.Turn?
 
   /// Nil if the request is not fit to share a batch.
   init?(_ request: NewswireV1.ProduceRequest, on lane: BrokerLane, at now: Timestamp) {
@@ -48,7 +48,7 @@ struct SmallRequest {
   func takeTurn(on lane: BrokerLane) { if let turn { lane.keylessTurns.take(turn, in: topic) } }
 
   /// An upper bound for the size of the records; nil if they are too large or might be refused.
-  private static func size(of records: [NewswireV1.Record], in topic: CalledTopic, at now: Timestamp) -> Int? {
+  private static func size(of records: [NewswireV1.Record], in topic: ResolvedTopic, at now: Timestamp) -> Int? {
     let bytesMax = min(bytesMax, topic.sharedBytesMax)
     var bytes = 0
     for index in records.indices {
@@ -62,7 +62,7 @@ struct SmallRequest {
 
   /// The partition of all the records; nil if it does not exist, or they go to several.
   private static func partition(
-    of request: NewswireV1.ProduceRequest, _ topic: CalledTopic, keyless: PartitionIndex?
+    of request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic, keyless: PartitionIndex?
   ) -> PartitionIndex? {
     if let partition = request.partition {
       return (0..<topic.partitionCount).contains(Int(partition)) ? PartitionIndex(partition) : nil
@@ -85,7 +85,7 @@ extension NewswireV1.ProduceRequest {
   }
 }
 
-extension CalledTopic {
+extension ResolvedTopic {
   /// The maximum size of the records in a shared batch. It is small enough to be kept in memory for readers.
   var sharedBytesMax: Int { min(16 << 10, configuration.plainBatchBytesMax) - RecordBatchHeader.byteCount }
 }

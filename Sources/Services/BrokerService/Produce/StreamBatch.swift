@@ -44,7 +44,7 @@ final class StreamBatch {
   }
 
   /// Closes the batch, and returns the request that writes it.
-  func request(in memory: ByteCutter) -> NewswireV1.ProduceRequest {
+  func request(in memory: ChunkAllocator) -> NewswireV1.ProduceRequest {
     NewswireV1.ProduceRequest(
       topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire,
       timeout: .init(first.patience),

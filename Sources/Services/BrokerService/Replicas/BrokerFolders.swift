@@ -45,7 +45,7 @@ struct BrokerFolders: Sendable {
   private static func isOfDisk(_ failure: LogFailure) -> Bool {
     switch failure {
     // The empty mount point of a disk that is not mounted may belong to root, or lack the folder's parent.
-    case .disk(_, _, let code, _): code == EACCES || code == ENOENT || failure.isOfDevice
+    case .disk(_, _, let code, _): code == EACCES || code == ENOENT || failure.isDeviceFailure
     case .diskFull: true
     default: false
     }
@@ -77,7 +77,7 @@ struct BrokerFolders: Sendable {
         if let epoch { try folder.confirm(process, epoch: epoch) } else { try folder.begin(process) }
       } catch {
         // A full disk may have no room for the file. The folder's use is then unknown, as it was before.
-        if !error.isPassing { health.failed(folder.id, error) }
+        if !error.isTransient { health.failed(folder.id, error) }
       }
     }
   }
@@ -119,12 +119,12 @@ struct BrokerFolders: Sendable {
 
 extension OpenedLog: ReplicaLog {
   /// How far the log reaches.
-  public var reach: LogReach { LogReach(lastEpoch: lastEpoch, endOffset: logEndOffset) }
+  public var reach: OffsetAndEpoch { OffsetAndEpoch(lastEpoch: lastEpoch, endOffset: logEndOffset) }
 }
 
 extension LogFailure {
   /// True if the disk or its file system is at fault, and not just one name in it.
-  var isOfDevice: Bool {
+  var isDeviceFailure: Bool {
     guard case .disk(_, _, let code, _) = self else { return false }
     // A lack of space is a `disk` failure only if a sync has met it.
     return [EIO, EROFS, EUCLEAN, EBADMSG, ENXIO, ENODEV, ESTALE, ENOTCONN, ENOSPC, EDQUOT].contains(code)

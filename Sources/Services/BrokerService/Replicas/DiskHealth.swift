@@ -19,7 +19,7 @@ final class DiskHealth: Sendable {
     var hanging: Set<UUID128> = []
     var damaged: [TopicPartition: ReplicaDamage] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
-    var shortened: [TopicPartition: LogReach] = [:]
+    var shortened: [TopicPartition: OffsetAndEpoch] = [:]
   }
 
   private let state = Mutex(State())
@@ -33,7 +33,7 @@ final class DiskHealth: Sendable {
 
   /// Notes what was found when the replicas were opened.
   func take(_ found: [FoundReplica<OpenedLog>], in folders: [LogFolder]) {
-    func ends(in folders: [LogFolder]) -> [TopicPartition: LogReach] {
+    func ends(in folders: [LogFolder]) -> [TopicPartition: OffsetAndEpoch] {
       FoundReplica.reaches(among: found.lazy.filter { copy in folders.contains { $0.id == copy.folder } })
     }
     let rotten = folders.filter(\.hasLostWrites)
@@ -172,7 +172,7 @@ final class DiskHealth: Sendable {
   func registered() { state.withLock { ($0.unsynced, $0.shortened) = ([], [:]) } }
 
   private static func wire(
-    _ place: TopicPartition, _ end: LogReach, _ leaderEpoch: LeaderEpoch
+    _ place: TopicPartition, _ end: OffsetAndEpoch, _ leaderEpoch: LeaderEpoch
   ) -> NewswireInternalV1.DamagedLog {
     NewswireInternalV1.DamagedLog(
       topicID: place.topic.bytes, partition: place.partition.rawValue, lastEpoch: end.lastEpoch?.rawValue ?? -1,

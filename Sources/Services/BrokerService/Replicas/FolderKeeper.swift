@@ -50,8 +50,8 @@ final class FolderKeeper {
     timers = [
       loop.schedule(every: Self.check) { [weak self] in self?.checkDisk() },
       // What the start has taken back is aside again by then.
-      loop.schedule(after: .seconds(60)) { [weak self] in self?.removeOldAside() },
-      loop.schedule(every: Self.asideCheck) { [weak self] in self?.removeOldAside() },
+      loop.schedule(after: .seconds(60)) { [weak self] in self?.removeExpiredSetAside() },
+      loop.schedule(every: Self.asideCheck) { [weak self] in self?.removeExpiredSetAside() },
     ]
   }
 
@@ -70,7 +70,7 @@ final class FolderKeeper {
     workers.run(loop) { [folder] in
       Result { () throws(LogFailure) in try work(folder) }
     } completion: { [health, folder] outcome in
-      if case .failure(let failure) = outcome, failure.isOfDevice { health.failed(folder.id, failure) }
+      if case .failure(let failure) = outcome, failure.isDeviceFailure { health.failed(folder.id, failure) }
       completion(outcome)
     }
   }
@@ -133,7 +133,7 @@ final class FolderKeeper {
 
   private func checkDisk() {
     guard health.failure(of: folder.id) == nil else { return }
-    health.note(folder.id, isHanging: folder.lookForStuckWrite() >= Self.hangingChecks)
+    health.note(folder.id, isHanging: folder.checkForStuckWrite() >= Self.hangingChecks)
     guard !isTidying else { return }
     isTidying = true
     run { [health] folder throws(LogFailure) in
@@ -149,15 +149,15 @@ final class FolderKeeper {
     let space = try folder.space()
     health.note(folder.id, roomBytes: space.free - space.total / 10)
     if folder.hasUnnotedRemovals { try folder.noteRemoved() }
-    if !folder.hasReserve, space.free >= reservingMin { folder.keepReserve() }
+    if !folder.hasReserve, space.free >= reservingMin { folder.restoreReserve() }
     guard wasFull, space.free >= min(roomMin, space.total / 20) else { return }
     try folder.probeRoom()
     health.hasRoom(folder.id)
   }
 
-  private func removeOldAside() {
+  private func removeExpiredSetAside() {
     run { folder throws(LogFailure) in
-      try folder.removeOldAside()
+      try folder.removeExpiredSetAside()
     } completion: { [logger] outcome in
       if case .failure(let failure) = outcome { logger.error("replicas not removed", ["cause": "\(failure)"]) }
     }

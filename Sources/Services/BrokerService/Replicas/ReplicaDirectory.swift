@@ -7,7 +7,7 @@ internal import Runtime
 internal import SegmentedLog
 
 /// Creates, opens and deletes this broker's replicas as `ReplicaRoster` decides. Belongs to the first loop.
-final class ReplicaDirectory: DiskKnowledge {
+final class ReplicaDirectory: DiskInventory {
   typealias Roster = ReplicaRoster<OpenedLog>
 
   /// How long to wait after a deletion has failed for lack of space or descriptors.
@@ -23,7 +23,7 @@ final class ReplicaDirectory: DiskKnowledge {
   private var roster: Roster
   private var isClosed = false
   /// True if damaged replicas are going to be looked at.
-  private var willMend = false
+  private var isRepairScheduled = false
   /// Called when the metadata up to this offset has been applied under the current registration.
   var onApplied: (MetadataOffset) -> Void = { _ in }
 
@@ -63,12 +63,12 @@ final class ReplicaDirectory: DiskKnowledge {
   /// Looks for damaged replicas that can begin anew. The metadata may have said so before the damage was reported.
   ///
   /// Many may be reported at the same time, so it waits a moment for more.
-  func mendDamagedSoon() {
-    guard !willMend else { return }
-    willMend = true
+  func scheduleRepair() {
+    guard !isRepairScheduled else { return }
+    isRepairScheduled = true
     _ = loop.schedule(after: .milliseconds(100)) { [weak self] in
       guard let self else { return }
-      willMend = false
+      isRepairScheduled = false
       for place in health.damagedPlaces { handle(.damageNoted(place)) }
     }
   }
@@ -93,7 +93,7 @@ final class ReplicaDirectory: DiskKnowledge {
     case .refuse(let place, let refusal): lanes.owner(of: place).execute { $0.add(refusal, for: place) }
     case .reportFailure(let place, let folder, let failure):
       // What passes is tried again and again, for thousands of replicas.
-      let key = failure.isPassing ? "replica \(folder) \(failure.reason)" : "replica \(place) \(failure)"
+      let key = failure.isTransient ? "replica \(folder) \(failure.reason)" : "replica \(place) \(failure)"
       logger.once(key: key, .error, "replica cannot be used", ["partition": "\(place)", "cause": "\(failure)"])
       if case .diskFull = failure { health.full(folder, failure) }
       if case .disk = failure { health.failed(folder, failure) }
@@ -107,7 +107,7 @@ final class ReplicaDirectory: DiskKnowledge {
     case .retry(let place, let pause): _ = loop.schedule(after: pause) { [weak self] in self?.handle(.retryDue(place)) }
     case .quarantine(let place, let folder):
       closeLog(of: place, next: nil, isKept: true) { $0.quarantine(place, in: folder) }
-    case .putAside(let place, let folder): putAside(place, in: folder)
+    case .setAside(let place, let folder): setAside(place, in: folder)
     case .delete(let place, let folder, let next):
       closeLog(of: place, next: next, isKept: false) { $0.delete(place, in: folder) }
     }
@@ -136,10 +136,10 @@ final class ReplicaDirectory: DiskKnowledge {
     }
   }
 
-  private func putAside(_ place: TopicPartition, in id: UUID128) {
+  private func setAside(_ place: TopicPartition, in id: UUID128) {
     guard let keeper = keepers[id] else { return }
     keeper.run { folder throws(LogFailure) in
-      try folder.putAsideUnknown(place)
+      try folder.setAsideUnknown(place)
     } completion: { [weak self, logger] outcome in
       self?.handle(.removed(place, folder: id))
       switch outcome {
@@ -160,7 +160,7 @@ final class ReplicaDirectory: DiskKnowledge {
       case .success: logger.info("replica deleted", ["partition": "\(place)"])
       case .failure(let failure):
         logger.error("replica not deleted", ["partition": "\(place)", "cause": "\(failure)"])
-        guard failure.isPassing else { break }
+        guard failure.isTransient else { break }
         loop.schedule(after: Self.deletionPause) { self?.delete(place, in: id) }
         return
       }

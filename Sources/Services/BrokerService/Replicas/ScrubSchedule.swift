@@ -12,7 +12,7 @@ struct ScrubSchedule {
   /// The replicas due for a pass, the next one last. Sorted once per round instead of for each of thousands.
   private var waiting: [TopicPartition] = []
   /// The replica being scrubbed, how far the pass has got, and how much it may still read (nil before its first read).
-  private(set) var current: (place: TopicPartition, behind: SegmentCheck.CheckedPlace?, bytesLeft: Int?)?
+  private(set) var current: (place: TopicPartition, reached: SegmentCheck.CheckedPlace?, bytesLeft: Int?)?
 
   /// True if the pass has read more than the log held when it began. It might never catch up with a log that grows.
   var hasReadEnough: Bool { (current?.bytesLeft ?? 0) < 0 }

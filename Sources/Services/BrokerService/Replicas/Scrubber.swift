@@ -80,10 +80,10 @@ final class Scrubber {
       guard let place = schedule.next(among: lane.partitions, at: lane.loop.now) else {
         return goOn(after: idlePause)
       }
-      if let partition = lane.replica(of: place), partition.problem == nil, partition.log.state.isLasting,
+      if let partition = lane.replica(of: place), partition.problem == nil, partition.log.state.isUsable,
         !schedule.hasReadEnough,
         let check = partition.log.check(
-          behind: schedule.current?.behind, suspect: suspect, bytesMax: Self.pieceBytes)
+          after: schedule.current?.reached, suspect: suspect, bytesMax: Self.pieceBytes)
       {
         return perform(check, of: partition)
       }
@@ -96,7 +96,7 @@ final class Scrubber {
 
   /// Ends the pass over a replica by checking its manifest and epochs.
   private func finish(_ partition: LocalPartition) {
-    partition.log.letGoOfFiles()
+    partition.log.releaseFiles()
     checkManifest(of: partition) { [weak self] isChecked in
       guard let self, !isStopped else { return }
       if isChecked { note(partition.place) { $0.endedAt = wallClock() } }
@@ -115,7 +115,7 @@ final class Scrubber {
         lane.logger.warning("manifest or epochs had rotted and are written anew", ["partition": "\(partition.place)"])
       case .failure(let failure):
         // The next start would not be able to read it either.
-        if !failure.isPassing { _ = partition.refusal(failure) }
+        if !failure.isTransient { partition.report(failure) }
         return completion(false)
       }
       completion(true)
@@ -132,7 +132,7 @@ final class Scrubber {
     func checked() {
       left -= 1
       guard left == 0 else { return }
-      partition.log.letGoOfFiles()
+      partition.log.releaseFiles()
       completion()
     }
     for check in checks {
@@ -190,7 +190,7 @@ final class Scrubber {
 
   private func took(_ bytes: Int, _ outcome: SegmentCheck.Outcome, _ place: TopicPartition) {
     note(place) { run in
-      if schedule.current?.behind == nil { run.startedAt = wallClock() }
+      if schedule.current?.reached == nil { run.startedAt = wallClock() }
       run.readBytes += bytes
     }
     noteIndexes(outcome, place)
@@ -212,8 +212,8 @@ final class Scrubber {
     }
     suspect = nil
     // A part that is no longer in the log is passed over by the next check.
-    guard !failure.isPassing, failure != .closed else { return }
-    _ = partition.refusal(failure)
+    guard !failure.isTransient, failure != .closed else { return }
+    partition.report(failure)
     passed()
   }
 }

@@ -35,7 +35,7 @@ final class FollowerFeeder {
   private var feed = FollowerFeed()
   private var fed = PartitionMap<Fed>()
   /// The questions that have not been answered yet.
-  private var asking: [TopicPartition: FollowerQuestion] = [:]
+  private var asking: [TopicPartition: DivergenceQuery] = [:]
   private var effects: [FeedEffect] = []
   private var outgoing: [NewswireInternalV1.ReplicateResponse] = []
   private var timer: (timer: LoopTimer, at: Instant)?
@@ -53,12 +53,12 @@ final class FollowerFeeder {
   var member: InSyncSet.Member { outlet.member }
 
   /// The follower's question about this partition, while it has no answer.
-  func question(about place: TopicPartition) -> FollowerQuestion? { asking[place] }
+  func question(about place: TopicPartition) -> DivergenceQuery? { asking[place] }
 
   // MARK: Events
 
   /// Notes that the follower has asked about a partition.
-  func asked(_ question: FollowerQuestion, about place: TopicPartition) {
+  func asked(_ question: DivergenceQuery, about place: TopicPartition) {
     drop(place)
     asking[place] = question
   }
@@ -176,7 +176,7 @@ final class FollowerFeeder {
     } catch { failed(read, error) }
   }
 
-  private func look(up search: BatchLookUp, _ read: FeedRead) {
+  private func look(up search: BatchLookup, _ read: FeedRead) {
     guard let log = fed[read.place]?.partition.log else { return }
     log.look(up: search) { [weak self] result in
       guard let self, !isOver else { return }
@@ -214,7 +214,7 @@ final class FollowerFeeder {
 
   private func failed(_ read: FeedRead, _ failure: LogFailure) {
     guard feed.awaits(read), let fed = fed[read.place] else { return }
-    _ = fed.partition.refusal(failure)
+    fed.partition.report(failure)
     if case .damaged = failure, let epoch = fed.partition.log.history.epoch(toSalvage: read.from) {
       var notice = delivery(of: fed, at: read.from)
       notice.damagedBatchEpoch = epoch.rawValue

@@ -17,7 +17,7 @@ final class FollowerOutlet: Sendable {
   /// Sends messages in order. Call it on `lane`.
   func send(_ messages: [NewswireInternalV1.ReplicateResponse], from lane: BrokerLane) {
     guard stream.loop !== lane.loop else { return stream.value.send(messages) }
-    let carrier = lane.replicationSpares.forMessages()
+    let carrier = lane.replicationSpares.forOutbound()
     carrier.messages.append(contentsOf: messages)
     carrier.carry(to: stream, from: lane.loop)
   }

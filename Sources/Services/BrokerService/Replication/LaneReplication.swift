@@ -16,10 +16,10 @@ struct ReplicationSettings: Sendable {
 /// Connects the replicas of one lane with their leaders and followers on other brokers. Belongs to the lane's loop.
 final class LaneReplication: DeferredWork {
   /// A request from a follower that learned of the new leader before the leader itself did.
-  private struct EarlyQuestion {
+  private struct EarlyDivergenceQuery {
     let place: TopicPartition
     let feeder: FollowerFeeder
-    let question: FollowerQuestion
+    let question: DivergenceQuery
   }
 
   private unowned let lane: BrokerLane
@@ -36,9 +36,9 @@ final class LaneReplication: DeferredWork {
   private var feeders: [ObjectIdentifier: FollowerFeeder] = [:]
   private var feedersCount = 0
   private var followers = PartitionMap<[FollowerFeeder]>()
-  private var early: [TopicPartition: [EarlyQuestion]] = [:]
+  private var early: [TopicPartition: [EarlyDivergenceQuery]] = [:]
   /// Early requests whose partitions have changed their role since, to be asked again.
-  private var ripe: [EarlyQuestion] = []
+  private var ripe: [EarlyDivergenceQuery] = []
   private var grown = PartitionMap<LocalPartition>()
   private var due: [FollowerFeeder] = []
   private var isTurnComing = false
@@ -143,7 +143,7 @@ final class LaneReplication: DeferredWork {
   }
 
   /// Takes a follower's messages about partitions of this lane.
-  func followerSaid(_ words: [FollowerWord], _ outlet: FollowerOutlet) {
+  func followerSaid(_ words: [FollowerMessage], _ outlet: FollowerOutlet) {
     guard let feeder = feeders[ObjectIdentifier(outlet)], !isClosed else { return }
     for word in words where !isOvertaken(feeder, word.place) {
       switch word.matter {
@@ -164,7 +164,7 @@ final class LaneReplication: DeferredWork {
     } ?? false
   }
 
-  private func asked(_ question: FollowerQuestion, about place: TopicPartition, _ feeder: FollowerFeeder) {
+  private func asked(_ question: DivergenceQuery, about place: TopicPartition, _ feeder: FollowerFeeder) {
     stop(place, feeder)
     feeder.asked(question, about: place)
     followers[place, default: []].append(feeder)
@@ -202,7 +202,7 @@ final class LaneReplication: DeferredWork {
         stop(place, other)
       }
       // Batches are sent to followers while they are still being synced here.
-      if case .agreed = answer { partition.log.tellsWritten = true }
+      if case .agreed = answer { partition.log.reportsWrites = true }
       feeder.answer(position, answer, of: place, partition)
     }
     turnIsDue(feeder)
@@ -219,7 +219,7 @@ final class LaneReplication: DeferredWork {
     guard let question else { return }
     switch refusal.reason {
     case .notLeader, .leaderNotAvailable, .unknownLeaderEpoch:
-      early[place, default: []].append(EarlyQuestion(place: place, feeder: feeder, question: question))
+      early[place, default: []].append(EarlyDivergenceQuery(place: place, feeder: feeder, question: question))
     default: break
     }
   }

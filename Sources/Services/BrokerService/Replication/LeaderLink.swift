@@ -183,7 +183,7 @@ final class LeaderLink: DeferredWork {
     options.streamWindowBytes = 16 << 20
     // Replicas limit their intake themselves. They also must not wait for memory held by clients, which is only freed
     // once their records have been replicated.
-    options.heedsBudget = false
+    options.usesMemoryBudget = false
     return options
   }
 

@@ -19,7 +19,7 @@ final class ReplicateStream: StreamHandler {
   private var outlet: FollowerOutlet?
   private var isOver = false
   /// Empty between messages.
-  private var words: [FollowerWord] = []
+  private var words: [FollowerMessage] = []
 
   init(
     _ call: StreamCall<NewswireInternalV1.ReplicateRequest, NewswireInternalV1.ReplicateResponse>, _ lanes: BrokerLanes,
@@ -61,12 +61,12 @@ final class ReplicateStream: StreamHandler {
 
   private func pass(_ positions: [NewswireInternalV1.ReplicaPosition], _ outlet: FollowerOutlet) throws(Refusal) {
     defer { words.empty() }
-    for position in positions { words.append(try FollowerWord(position, of: outlet.member)) }
+    for position in positions { words.append(try FollowerMessage(position, of: outlet.member)) }
     let lane = lanes.here(call.loop)
     for owner in lanes.all {
-      var carrier: WordsElsewhere?
+      var carrier: InboundCarrier?
       for word in words where lanes.owner(of: word.place).loop === owner.loop {
-        if carrier == nil { carrier = lane.replicationSpares.forWords() }
+        if carrier == nil { carrier = lane.replicationSpares.forInbound() }
         carrier?.words.append(word)
       }
       carrier?.carry(to: owner, for: outlet, from: call.loop)

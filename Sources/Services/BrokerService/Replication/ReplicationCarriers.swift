@@ -4,8 +4,8 @@ internal import Runtime
 internal import Synchronization
 
 /// Carries a follower's words to the lane of their partitions. Belongs to the loop that it was last handed to.
-final class WordsElsewhere: @unchecked Sendable {
-  var words: [FollowerWord] = []
+final class InboundCarrier: @unchecked Sendable {
+  var words: [FollowerMessage] = []
   private var goal: (lane: LoopBound<BrokerLane>, outlet: FollowerOutlet)?
 
   func carry(to lane: LoopBound<BrokerLane>, for outlet: FollowerOutlet, from home: EventLoop) {
@@ -20,7 +20,7 @@ final class WordsElsewhere: @unchecked Sendable {
 }
 
 /// Carries a lane's messages to the loop of a follower's stream. Belongs to the loop that it was last handed to.
-final class MessagesElsewhere: @unchecked Sendable {
+final class OutboundCarrier: @unchecked Sendable {
   var messages: [NewswireInternalV1.ReplicateResponse] = []
   private var stream: LoopBound<ReplicateStream>?
 
@@ -39,16 +39,16 @@ final class MessagesElsewhere: @unchecked Sendable {
 ///
 /// They do not come back: only their reference count tells that the other loop is done with them. Hence the fences.
 struct ReplicationSpares {
-  private var words = Spares<WordsElsewhere>(countMax: 64)
-  private var messages = Spares<MessagesElsewhere>(countMax: 64)
+  private var words = Spares<InboundCarrier>(countMax: 64)
+  private var messages = Spares<OutboundCarrier>(countMax: 64)
 
-  mutating func forWords() -> WordsElsewhere {
+  mutating func forInbound() -> InboundCarrier {
     defer { atomicMemoryFence(ordering: .acquiring) }
-    return words.take(or: WordsElsewhere())
+    return words.take(or: InboundCarrier())
   }
 
-  mutating func forMessages() -> MessagesElsewhere {
+  mutating func forOutbound() -> OutboundCarrier {
     defer { atomicMemoryFence(ordering: .acquiring) }
-    return messages.take(or: MessagesElsewhere())
+    return messages.take(or: OutboundCarrier())
   }
 }

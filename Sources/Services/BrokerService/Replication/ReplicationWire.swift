@@ -8,18 +8,18 @@ internal import SegmentedLog
 // The encoding of positions, answers and deliveries between brokers.
 
 /// A follower's question whether its log agrees with the leader's.
-struct FollowerQuestion: Equatable, Sendable {
+struct DivergenceQuery: Equatable, Sendable {
   let position: ReplicaPosition
   /// How many bytes it will take if the logs agree.
   let creditBytes: Int
 }
 
 /// A follower's message about one partition.
-struct FollowerWord: Sendable {
+struct FollowerMessage: Sendable {
   /// The kind of message.
   enum Matter: Sendable {
     /// Asks whether the logs agree.
-    case asks(FollowerQuestion)
+    case asks(DivergenceQuery)
     /// Reports what it holds in a leader epoch, where its log starts, and how many more bytes it will take.
     case tells(LeaderEpoch, held: Offset, logStart: Offset, creditBytes: Int)
     /// Stops following the partition.
@@ -46,7 +46,7 @@ struct FollowerWord: Sendable {
     if wire.stop {
       matter = .stops
     } else if wire.asks {
-      matter = .asks(FollowerQuestion(position: ReplicaPosition(wire, of: member), creditBytes: creditBytes))
+      matter = .asks(DivergenceQuery(position: ReplicaPosition(wire, of: member), creditBytes: creditBytes))
     } else {
       matter = .tells(
         LeaderEpoch(wire.leaderEpoch), held: Offset(wire.heldOffset), logStart: Offset(wire.logStartOffset),
@@ -155,8 +155,8 @@ struct Delivery {
   let leaderEpoch: LeaderEpoch
   let baseOffset: Offset
   let nextOffset: Offset
-  private(set) var batches = Handful<ByteSlice>.none
-  private(set) var headers = Handful<RecordBatchHeader>.none
+  private(set) var batches = SmallArray<ByteSlice>.none
+  private(set) var headers = SmallArray<RecordBatchHeader>.none
   let highWatermark: Offset
   let logStartOffset: Offset
 
@@ -191,8 +191,8 @@ struct Delivery {
     logStartOffset = delivery.logStartOffset
     nextOffset = delivery.nextOffset
     baseOffset = header.baseOffset
-    batches = Handful([ByteSlice(gap)] + delivery.batches.dropFirst())
-    headers = Handful([header] + delivery.headers.dropFirst())
+    batches = SmallArray([ByteSlice(gap)] + delivery.batches.dropFirst())
+    headers = SmallArray([header] + delivery.headers.dropFirst())
   }
 
   /// Adapts the delivery to a log that ends at `end`, possibly inside the first batch. In a leader's compacted log, one
@@ -209,8 +209,8 @@ struct Delivery {
   /// The batches in `bytes` and their headers. Verifies their checksums.
   private static func split(
     _ bytes: ByteSlice
-  ) throws(RecordBatchError) -> (Handful<ByteSlice>, Handful<RecordBatchHeader>) {
-    var (batches, headers) = (Handful<ByteSlice>.none, Handful<RecordBatchHeader>.none)
+  ) throws(RecordBatchError) -> (SmallArray<ByteSlice>, SmallArray<RecordBatchHeader>) {
+    var (batches, headers) = (SmallArray<ByteSlice>.none, SmallArray<RecordBatchHeader>.none)
     try bytes.withUnsafeBytes { (raw) throws(RecordBatchError) in
       var sequence = RecordBatchSequence(raw)
       while let batch = try sequence.next() {

@@ -57,7 +57,7 @@ struct LifecycleCalls {
     let levelMax = FeatureLevel(Int16(clamping: max(request.featureLevelMax, 1)))
     let uses = try zip(registration.folders, request.folderUses).map { folder, use in
       let processes = try use.incarnations.map { try id($0, "folder_uses.incarnations") }
-      return (folder, FolderMemory(epoch: BrokerEpoch(use.brokerEpoch), processes: processes))
+      return (folder, FolderHistory(epoch: BrokerEpoch(use.brokerEpoch), processes: processes))
     }
     let reply = try await metadata.registerBroker(
       RegisterBroker(

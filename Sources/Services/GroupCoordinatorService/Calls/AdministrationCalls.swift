@@ -47,8 +47,8 @@ extension GroupCalls {
         let single = API.DeleteGroupsRequest(groups: [group], validateOnly: request.validateOnly)
         let response = try await onOwner(
           of: group, API.GroupCoordinator.deleteGroups, single, context, refusal: { $0.groups.first?.error },
-          mayRepeat: { error in
-            guard CallRouting.isPassing(error) else { return false }
+          mayRetry: { error in
+            guard CallRouting.isResolvedByFailover(error) else { return false }
             // Without an owner, nothing was attempted.
             if case .nobody(let none) = try? owner(of: group), error as? Refusal == none { return true }
             isRepeated.withLock { $0 = true }

@@ -55,7 +55,7 @@ struct GroupCalls: Sendable {
     }
     router.unary(API.GroupCoordinator.resetOffsets, isCostly: true) { [self] request, context in
       try await onOwner(
-        of: request.group, API.GroupCoordinator.resetOffsets, request, context, mayRepeat: request.mayRepeat
+        of: request.group, API.GroupCoordinator.resetOffsets, request, context, mayRetry: request.mayRetry
       ) { shard in
         try await resetOffsets(request, context, shard)
       }
@@ -80,12 +80,12 @@ struct GroupCalls: Sendable {
   func onOwner<Q: Message, R: Message>(
     of group: String, _ method: Method<Q, R>, _ request: Q, _ context: CallContext,
     refusal: @escaping @Sendable (R) -> API.ErrorDetail? = { _ in nil },
-    mayRepeat: @Sendable (any Error) -> Bool = CallRouting.isPassing,
+    mayRetry: @Sendable (any Error) -> Bool = CallRouting.isResolvedByFailover,
     _ local: @escaping @Sendable (LoopBound<ShardHost>) async throws -> R
   ) async throws -> R {
     _ = try GroupID(group)
     return try await routing.route(
-      context, responsible: { () throws(Refusal) in try owner(of: group) }, mayRepeat: mayRepeat,
+      context, responsible: { () throws(Refusal) in try owner(of: group) }, mayRetry: mayRetry,
       local: {
         guard let shard = view.image.groupShard(of: group)?.shard, let host = shards.shard(shard) else {
           throw Refusal(.notGroupCoordinator, "the owner of group \"\(group)\" is changing")
@@ -121,7 +121,7 @@ struct GroupCalls: Sendable {
 
   /// Sends a request to a shard and waits for the reply. Cancelling the task withdraws the request.
   func ask(_ request: GroupRequest, _ shard: LoopBound<ShardHost>) async throws -> GroupReply {
-    let pending = PendingQuestion()
+    let pending = PendingShardRequest()
     return try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { continuation in
         shard.execute { host in
@@ -157,8 +157,9 @@ struct GroupCalls: Sendable {
 
   /// The partitions that a caller refers to, split into existing and unknown ones. A topic without partitions stands
   /// for all of them. One that exists is listed once, however often it is named.
-  func places(_ topics: [API.TopicPartitions]) throws(Refusal) -> (known: [TopicPartition], unknown: [UnknownPlace]) {
-    var (known, unknown): ([TopicPartition], [UnknownPlace]) = ([], [])
+  func places(_ topics: [API.TopicPartitions]) throws(Refusal) -> (known: [TopicPartition], unknown: [UnknownPartition])
+  {
+    var (known, unknown): ([TopicPartition], [UnknownPartition]) = ([], [])
     for entry in topics {
       let present = view.image.topic(name: entry.topic, id: entry.topicID)?.partitions.count ?? 1
       let partitions = entry.partitions.isEmpty ? Array(0..<Int32(present)) : entry.partitions
@@ -172,7 +173,8 @@ struct GroupCalls: Sendable {
         do throws(Refusal) {
           known.append(try place(entry.topic, entry.topicID, partition))
         } catch {
-          unknown.append(UnknownPlace(topic: name, topicID: id, partition: partition, error: API.ErrorDetail(error)))
+          unknown.append(
+            UnknownPartition(topic: name, topicID: id, partition: partition, error: API.ErrorDetail(error)))
         }
       }
     }
@@ -200,7 +202,7 @@ struct GroupCalls: Sendable {
 }
 
 /// A partition that does not exist. The answer reports it alongside the results for the others.
-struct UnknownPlace {
+struct UnknownPartition {
   let topic: String
   let topicID: [UInt8]
   let partition: Int32

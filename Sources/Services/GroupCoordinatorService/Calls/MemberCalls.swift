@@ -16,7 +16,7 @@ extension GroupCalls {
       switch request.memberEpoch {
       case 0: .join
       case -1: .leave
-      case -2: .leaveForNow
+      case -2: .leaveTemporarily
       case 1...: .stay(MemberEpoch(request.memberEpoch))
       default: throw Refusal(.invalidRequest, "member_epoch is \(request.memberEpoch)", field: "member_epoch")
       }
@@ -29,7 +29,7 @@ extension GroupCalls {
       wait: min(max(request.wait?.duration ?? .zero, .zero), policy.heartbeatInterval),
       clientName: request.clientID, clientAddress: context.remoteAddress)
     guard case .heartbeat(let reply) = try await ask(.heartbeat(heartbeat), shard) else { preconditionFailure() }
-    let departure: Int32 = step == .leaveForNow ? -2 : -1
+    let departure: Int32 = step == .leaveTemporarily ? -2 : -1
     return API.HeartbeatResponse(
       memberID: reply.member.description, memberEpoch: reply.epoch?.rawValue ?? departure,
       assignment: wire(reply.assignment), heartbeatInterval: GoogleProtobuf.Duration(policy.heartbeatInterval),

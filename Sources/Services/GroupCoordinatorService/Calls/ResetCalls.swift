@@ -31,7 +31,7 @@ extension GroupCalls {
     let reply: GroupReply
     do {
       reply = try await ask(.resetOffsets(group, resets, validateOnly: request.validateOnly), shard)
-    } catch let refusal as Refusal where request.shifts && CallRouting.isPassing(refusal) {
+    } catch let refusal as Refusal where request.shifts && CallRouting.isResolvedByFailover(refusal) {
       throw Refusal(.outcomeUnknown, "the offsets may or may not have been shifted: \(refusal.message)")
     }
     guard case .offsetsReset(let results) = reply else { preconditionFailure() }
@@ -117,8 +117,8 @@ extension NewswireV1.ResetOffsetsRequest {
   fileprivate var shifts: Bool { if case .shift = to { !validateOnly } else { false } }
 
   /// True if the request may be sent to the group's owner again after `error`.
-  @Sendable func mayRepeat(after error: any Error) -> Bool {
-    if shifts, let status = error as? Status, CallRouting.leavesOutcomeOpen(status) { return false }
-    return CallRouting.isPassing(error)
+  @Sendable func mayRetry(after error: any Error) -> Bool {
+    if shifts, let status = error as? Status, CallRouting.leavesOutcomeUnknown(status) { return false }
+    return CallRouting.isResolvedByFailover(error)
   }
 }

@@ -186,8 +186,8 @@ extension MetadataCodec {
   }
 
   /// Decodes the end of a log as encoded in internal messages, where a negative epoch means none.
-  public static func position(lastEpoch: Int32, endOffset: Int64) -> LogReach {
-    LogReach(lastEpoch: lastEpoch < 0 ? nil : LeaderEpoch(lastEpoch), endOffset: Offset(max(endOffset, 0)))
+  public static func position(lastEpoch: Int32, endOffset: Int64) -> OffsetAndEpoch {
+    OffsetAndEpoch(lastEpoch: lastEpoch < 0 ? nil : LeaderEpoch(lastEpoch), endOffset: Offset(max(endOffset, 0)))
   }
 
   /// Decodes listeners from internal messages.

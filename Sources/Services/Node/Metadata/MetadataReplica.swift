@@ -53,7 +53,7 @@ public struct MetadataReplica: Sendable {
   }
 
   private func follow(_ last: inout LastRecord) async throws {
-    var told = ToldMetadata(view.image)
+    var told = MetadataAssembler(view.image)
     let request = NewswireInternalV1.WatchMetadataRequest(
       clusterID: told.image.cluster?.id.bytes ?? [], nextOffset: told.image.endOffset.rawValue,
       lastRecord: last.end == told.image.endOffset ? last.bytes : [], recoveryEpoch: told.image.recoveryEpoch.rawValue)
@@ -67,7 +67,7 @@ public struct MetadataReplica: Sendable {
       let base = MetadataOffset(response.baseOffset)
       let committed = MetadataOffset(response.committedOffset)
       if response.snapshot {
-        let part = ToldMetadata.Part(isFirst: response.snapshotStart, isLast: response.snapshotEnd)
+        let part = MetadataAssembler.Part(isFirst: response.snapshotStart, isLast: response.snapshotEnd)
         if let image = told.take(snapshot: records, part, endOffset: base) { view.publish(image) }
       } else {
         guard base == told.image.endOffset else {

@@ -9,7 +9,7 @@ extension NodeEnvironment {
     let addresses = configuration[NodeKeys.coordinators].map { (host: $0.host, port: $0.port) }
     var options = NodeChannels.options
     // Writes that have used up the budget may be waiting for the news of their leader.
-    options.heedsBudget = false
+    options.usesMemoryBudget = false
     // A coordinator that has restarted waits only one lease for its nodes.
     options.backoff.max = .milliseconds(250)
     return Channel(addresses: addresses, tls: clientTLS, loop: loops.loops[0], options: options)

@@ -16,7 +16,7 @@ struct NodeMetrics: Sendable {
         "newswire_certificate_validity_seconds",
         "Remaining validity of the node's certificate; negative once it has expired."),
       read: { Double(tls.validityLeft?.milliseconds ?? 0) / 1000 })
-    metrics.addProcessFigures()
+    metrics.addProcessMetrics()
     metrics.observe(
       GaugeDescription("newswire_build_info", "Always 1; the label is the program's version.", labels: ["version"]),
       NodeProcess.version, read: { 1 })

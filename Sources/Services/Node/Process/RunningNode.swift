@@ -51,7 +51,7 @@ struct RunningNode: Sendable {
       metrics: Metrics(), health: HealthService(services: kind.services), view: MetadataView(),
       fail: { wish.yield(.giveUp("\($0)")) })
 
-    await Self.heedSignals(on: loops.loops[0], wish, logger)
+    await Self.installSignalHandlers(on: loops.loops[0], wish, logger)
     let figures = NodeMetrics(environment)
     service = try await kind.make(environment)
     let metadataCalls = MetadataCalls(view: environment.view)
@@ -83,7 +83,9 @@ struct RunningNode: Sendable {
   }
 
   /// Returns once the handlers are in place, so that no signal ends a process that has opened its files.
-  private static func heedSignals(on loop: EventLoop, _ wish: AsyncStream<Wish>.Continuation, _ logger: Logger) async {
+  private static func installSignalHandlers(
+    on loop: EventLoop, _ wish: AsyncStream<Wish>.Continuation, _ logger: Logger
+  ) async {
     await withTaskExecutorPreference(loop) {
       for (number, name) in [(SIGTERM, "SIGTERM"), (SIGINT, "SIGINT")] {
         loop.onSignal(number) {

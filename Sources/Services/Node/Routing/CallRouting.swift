@@ -57,7 +57,7 @@ public struct CallRouting: Sendable {
   /// Performs a call on the responsible node, retrying until `until` at the latest. `remote` calls another node with
   /// the given options.
   ///
-  /// A failed call is retried if `mayRepeat` returns true: a new leader must be able to resolve the error, and
+  /// A failed call is retried if `mayRetry` returns true: a new leader must be able to resolve the error, and
   /// repeating the call must be harmless, or the first one cannot have started.
   ///
   /// A call to another node fails `patience` after a different node has become responsible. `failure` is that of a
@@ -66,7 +66,7 @@ public struct CallRouting: Sendable {
     _ context: CallContext, until: Instant = Instant(.max), patience: Duration = Self.formerNodeMax,
     after failure: (any Error)? = nil,
     responsible: @escaping @Sendable () throws(Refusal) -> Responsible,
-    mayRepeat: @Sendable (any Error) -> Bool = Self.isPassing, local: @Sendable () async throws -> R,
+    mayRetry: @Sendable (any Error) -> Bool = Self.isResolvedByFailover, local: @Sendable () async throws -> R,
     remote: @escaping @Sendable (Channel, CallOptions) async throws -> Transport.Response<R>
   ) async throws -> R {
     let mayForward = mayForward(context)
@@ -89,7 +89,7 @@ public struct CallRouting: Sendable {
           let response = try await firstOf {
             try await remote(channel, options)
           } or: {
-            guard await isSucceeded(address, responsible) else { return }
+            guard await waitForSuccessor(address, responsible) else { return }
             try await Task.sleep(for: patience)
             throw Self.silence(of: node)
           }
@@ -101,8 +101,8 @@ public struct CallRouting: Sendable {
         problem = error
       }
       let next = monotonicNow() + Self.retryAfter
-      guard mayForward, mayRepeat(problem), !Task.isCancelled, next < deadline,
-        next - began < Self.metadataLagMax || !Self.isOfOldMetadata(problem)
+      guard mayForward, mayRetry(problem), !Task.isCancelled, next < deadline,
+        next - began < Self.metadataLagMax || !Self.isDueToStaleMetadata(problem)
       else { throw problem }
       if view.isOver { throw Refusal(.shuttingDown, "this node is stopping") }
       try await Task.sleep(for: Self.retryAfter)
@@ -115,7 +115,7 @@ public struct CallRouting: Sendable {
   }
 
   /// Waits until a node at another address is responsible. Returns false if this can no longer be found out.
-  private func isSucceeded(
+  private func waitForSuccessor(
     _ address: ListenerAddress, _ responsible: @Sendable () throws(Refusal) -> Responsible
   ) async -> Bool {
     while true {
@@ -130,7 +130,7 @@ public struct CallRouting: Sendable {
   }
 
   /// True for errors that a change of leader or owner can resolve.
-  @Sendable public static func isPassing(_ error: any Error) -> Bool {
+  @Sendable public static func isResolvedByFailover(_ error: any Error) -> Bool {
     let refusal = (error as? Refusal) ?? (error as? Status)?.refusal
     guard let refusal else { return (error as? Status)?.code == .unavailable }
     switch refusal.reason {
@@ -142,10 +142,10 @@ public struct CallRouting: Sendable {
   }
 
   /// True if a call has ended without the other node's refusal, although it may have been done there.
-  public static func leavesOutcomeOpen(_ status: Status) -> Bool { status.refusal == nil && !status.isUnprocessed }
+  public static func leavesOutcomeUnknown(_ status: Status) -> Bool { status.refusal == nil && !status.isUnprocessed }
 
-  private static func isOfOldMetadata(_ error: any Error) -> Bool {
-    ((error as? Refusal) ?? (error as? Status)?.refusal)?.reason.mayBeOfOldMetadata == true
+  private static func isDueToStaleMetadata(_ error: any Error) -> Bool {
+    ((error as? Refusal) ?? (error as? Status)?.refusal)?.reason.suggestsStaleMetadata == true
   }
 
   /// The options for forwarding a call, which name the original caller.
@@ -176,5 +176,5 @@ private func firstOf<R: Sendable>(
 
 extension ErrorReason {
   /// True for refusals that a node gives while it has not learned of a new leader, topic or partition.
-  public var mayBeOfOldMetadata: Bool { [.unknownLeaderEpoch, .unknownTopic, .partitionOutOfRange].contains(self) }
+  public var suggestsStaleMetadata: Bool { [.unknownLeaderEpoch, .unknownTopic, .partitionOutOfRange].contains(self) }
 }

@@ -128,7 +128,7 @@ struct TLSPipe: Sendable {
   }
 
   private func exchange(_ batch: UnsafeRawBufferPointer, over session: TLSPipeSession, rate: Double?) throws {
-    Pace.sharpenThread()
+    Pace.reduceTimerSlack()
     recorder.begin()
     let pace = rate.map { Pace(rate: $0) }
     var next: Int64 = 0

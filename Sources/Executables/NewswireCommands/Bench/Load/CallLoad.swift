@@ -18,7 +18,7 @@ final class CallLoad<Request: Message, Answer: Message> {
   private var calls: Int64
   private let end: Instant
   private let underWayMax: Int
-  private var underWay = 0
+  private var inFlight = 0
   private var next: Int64 = 0
   private var failure: Status?
   private var finished: ((Result<Void, Status>) -> Void)?
@@ -35,7 +35,7 @@ final class CallLoad<Request: Message, Answer: Message> {
     self.pace = pace
     calls = plan.calls
     end = plan.end
-    underWayMax = plan.underWay
+    underWayMax = plan.inFlight
   }
 
   /// Makes the calls and returns when all have been answered.
@@ -73,7 +73,7 @@ final class CallLoad<Request: Message, Answer: Message> {
   }
 
   private func callWhatIsDue() {
-    while next < calls, failure == nil, underWay < underWayMax {
+    while next < calls, failure == nil, inFlight < underWayMax {
       let now = monotonicNow()
       if now >= end {
         if let pace { recorder.addUnsent(next..<calls, of: pace, dueBefore: end) }
@@ -83,19 +83,19 @@ final class CallLoad<Request: Message, Answer: Message> {
       if let pace, pace.due(next) > now { break }
       call(began: pace?.due(next) ?? now)
     }
-    guard underWay == 0, next == calls || failure != nil, let finished = finished.take() else { return }
+    guard inFlight == 0, next == calls || failure != nil, let finished = finished.take() else { return }
     finished(failure.map { .failure($0) } ?? .success(()))
   }
 
   private func call(began: Instant) {
-    underWay += 1
+    inFlight += 1
     let me = LoopBound(self, on: channel.loop)
     channel.unary(method, request(next)) { me.value.answered($0.map { _ in () }, began) }
     next += 1
   }
 
   private func answered(_ result: Result<Void, Status>, _ began: Instant) {
-    underWay -= 1
+    inFlight -= 1
     let now = monotonicNow()
     recorder.at(now) { $0.addAcknowledged(1, recordBytes, [(now - began).nanoseconds]) }
     if case .failure(let status) = result, failure == nil { failure = status }
@@ -109,7 +109,7 @@ struct CallPlan: Sendable {
   /// The time after which no more calls are made.
   let end: Instant
   /// The maximum number of calls in flight.
-  let underWay: Int
+  let inFlight: Int
   /// Calls per second; nil for as fast as they are answered.
   let rate: Double?
   /// The number of value bytes in each call.

@@ -218,9 +218,9 @@ private final class ProducerAtWork: Sendable {
 
 /// The due times of the records in flight under a steady load.
 private final class PacedRecords: Sendable {
-  private let state = Mutex((pace: Pace(rate: 1), open: UnderWay()))
+  private let state = Mutex((pace: Pace(rate: 1), open: InFlightRecords()))
 
-  func begin(_ pace: Pace) { state.withLock { $0 = (pace, UnderWay()) } }
+  func begin(_ pace: Pace) { state.withLock { $0 = (pace, InFlightRecords()) } }
 
   func add(_ number: Int64, to partition: Int32) { state.withLock { $0.open.add(number, to: partition) } }
 

@@ -38,7 +38,7 @@ struct Pace: Sendable {
   }
 
   /// Reduces this thread's timer slack, which by default lets Linux wake it up to 50 us late.
-  static func sharpenThread() {
+  static func reduceTimerSlack() {
     var link = [CChar](repeating: 0, count: 64)
     let count = readlink("/proc/thread-self", &link, link.count)
     let words = String(decoding: link.prefix(max(0, count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -55,7 +55,7 @@ struct Pace: Sendable {
 /// The records in flight under a steady load, so that latencies can be measured from the due time.
 ///
 /// Records of one partition are acknowledged in the order in which they were sent, so their numbers are sufficient.
-struct UnderWay {
+struct InFlightRecords {
   private var open: [Int32: [Range<Int64>]] = [:]
 
   /// Adds a record sent to a partition. Numbers must increase.

@@ -23,7 +23,7 @@ struct PacedThread: Sendable {
       let end = min(records, next + perStep)
       let start = next
       next = try await LoopBound((), on: thread).run { [pace] _ in
-        Pace.sharpenThread()
+        Pace.reduceTimerSlack()
         for number in start..<end {
           pace.wait(for: number)
           if try !body(number) { return number }

@@ -45,7 +45,7 @@ struct BenchReport: Sendable {
     try arguments.show(
       text: BenchResult.table(results).text + latencies + (comparison.map { "\n\($0.text)" } ?? ""),
       json: json(comparison))
-    if let path = arguments[Self.pictureOption] { try SystemText.write(BenchPicture(self).svg, to: path) }
+    if let path = arguments[Self.pictureOption] { try SystemText.write(BenchChart(self).svg, to: path) }
   }
 }
 

@@ -10,7 +10,7 @@ struct Comparison: Sendable {
     var ratio: Double { before == 0 ? (now == 0 ? 1 : .infinity) : now / before }
     /// Whether the change is an improvement, a regression or within the noise.
     var verdict: Verdict {
-      let worsening = figure.isBetterIfMore ? 1 / ratio : ratio
+      let worsening = figure.isHigherBetter ? 1 / ratio : ratio
       return worsening > 1 + Comparison.noise ? .worse : worsening < 1 / (1 + Comparison.noise) ? .better : .same
     }
   }
@@ -26,7 +26,7 @@ struct Comparison: Sendable {
     let name: String
     /// The path to the figure in a result's JSON.
     let path: [String]
-    let isBetterIfMore: Bool
+    let isHigherBetter: Bool
   }
 
   /// The relative variation between runs when nothing has changed.
@@ -34,17 +34,17 @@ struct Comparison: Sendable {
 
   static let figures: [Figure] =
     [
-      Figure(name: "records/s", path: ["records_per_second"], isBetterIfMore: true),
-      Figure(name: "MB/s", path: ["megabytes_per_second"], isBetterIfMore: true),
+      Figure(name: "records/s", path: ["records_per_second"], isHigherBetter: true),
+      Figure(name: "MB/s", path: ["megabytes_per_second"], isHigherBetter: true),
     ]
     + ["client", "broker"].flatMap { side in
       [
-        Figure(name: "\(side) CPU s/GB", path: ["\(side)_cpu_seconds_per_gb"], isBetterIfMore: false),
-        Figure(name: "\(side) CPU us/record", path: ["\(side)_cpu_microseconds_per_record"], isBetterIfMore: false),
+        Figure(name: "\(side) CPU s/GB", path: ["\(side)_cpu_seconds_per_gb"], isHigherBetter: false),
+        Figure(name: "\(side) CPU us/record", path: ["\(side)_cpu_microseconds_per_record"], isHigherBetter: false),
       ]
     }
     + (BenchResult.shares.map(\.name) + ["max"]).map {
-      Figure(name: "latency \($0) (ms)", path: ["latency_ms", $0], isBetterIfMore: false)
+      Figure(name: "latency \($0) (ms)", path: ["latency_ms", $0], isHigherBetter: false)
     }
 
   let rows: [Row]

@@ -18,7 +18,7 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   private static let patience = Duration.seconds(5)
 
   private let channel: Channel
-  private let wishes: ReadWishes
+  private let readOptions: ReadOptions
   private let context: CallContext
   private var sources: [TopicPartition: RemoteSource] = [:]
   private var stream: ClientStreamCall<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>?
@@ -27,9 +27,9 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   private var pause: LoopTimer?
   private(set) var takesMore = true
 
-  init(_ channel: Channel, _ wishes: ReadWishes, _ context: CallContext) {
+  init(_ channel: Channel, _ readOptions: ReadOptions, _ context: CallContext) {
     self.channel = channel
-    self.wishes = wishes
+    self.readOptions = readOptions
     self.context = context
     let relay = LoopBound(self, on: context.loop)
     context.loop.execute { relay.value.begin() }
@@ -39,9 +39,9 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
     takesMore = false
     guard !sources.isEmpty else { return }
     let request = NewswireV1.ConsumeRequest(
-      partitions: sources.values.sorted { $0.place < $1.place }.map(\.wanted), form: wishes.form,
-      untilEnd: wishes.untilEnd, maxBytes: Int32(min(wishes.bytesMax, Self.bytesMax)), rack: wishes.rack,
-      checked: wishes.isChecked)
+      partitions: sources.values.sorted { $0.place < $1.place }.map(\.wanted), form: readOptions.form,
+      untilEnd: readOptions.untilEnd, maxBytes: Int32(min(readOptions.bytesMax, Self.bytesMax)), rack: readOptions.rack,
+      checked: readOptions.isChecked)
     // Without the caller's deadline, which would end single partitions here just before it ends the call.
     let options = CallRouting.options(context, until: nil)
     stream = channel.open(NewswireV1.Broker.consume, options: options, handler: self)
@@ -97,9 +97,9 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
       if answer.error == nil { giveUp() }
       return
     }
-    if answer.batches.count > Self.smallBytesMax, !context.hasRoomToPassOn {
-      let words = "too many records from other brokers wait here for slow readers: read from the leader"
-      if giveUp(Refusal(.resourceExhausted, words)) { return }
+    if answer.batches.count > Self.smallBytesMax, !context.hasRoomToForward {
+      let message = "too many records from other brokers wait here for slow readers: read from the leader"
+      if giveUp(Refusal(.resourceExhausted, message)) { return }
     }
     bytes += answer.roughSize
     source.take(answer)

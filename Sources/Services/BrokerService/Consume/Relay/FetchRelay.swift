@@ -30,7 +30,7 @@ final class FetchRelay: ReadRelay {
   private static let sourcesMax = 1000
 
   private let channel: Channel
-  private let wishes: ReadWishes
+  private let readOptions: ReadOptions
   private let context: CallContext
   /// How many bytes the caller's response still needs, and how many fit into it.
   private let room: () -> (missing: Int, free: Int)
@@ -40,10 +40,11 @@ final class FetchRelay: ReadRelay {
   private var isScheduled = false
 
   init(
-    _ channel: Channel, _ wishes: ReadWishes, _ context: CallContext, room: @escaping () -> (missing: Int, free: Int)
+    _ channel: Channel, _ readOptions: ReadOptions, _ context: CallContext,
+    room: @escaping () -> (missing: Int, free: Int)
   ) {
     self.channel = channel
-    self.wishes = wishes
+    self.readOptions = readOptions
     self.context = context
     self.room = room
   }
@@ -86,10 +87,10 @@ final class FetchRelay: ReadRelay {
     let (waits, room) = (wanted.allSatisfy(\.hasAnswered), room())
     // Other brokers may bring what is missing, so no call waits for all of it.
     let request = NewswireV1.FetchRequest(
-      partitions: wanted.map(\.wanted), form: wishes.form,
+      partitions: wanted.map(\.wanted), form: readOptions.form,
       maxWait: waits ? GoogleProtobuf.Duration(FetchOperation.waitMax) : nil,
-      minBytes: waits ? 0 : Int32(max(0, room.missing)), maxBytes: Int32(max(1, room.free)), rack: wishes.rack,
-      checked: wishes.isChecked)
+      minBytes: waits ? 0 : Int32(max(0, room.missing)), maxBytes: Int32(max(1, room.free)), rack: readOptions.rack,
+      checked: readOptions.isChecked)
     let round = Round(wanted)
     self.round = round
     round.completion = { [weak self] in self?.answered(wanted, $0) }

@@ -24,8 +24,8 @@ struct ReadRelays {
   private var relays: [Key: any ReadRelay] = [:]
 
   /// The relay to add a source to, from `make` if there is none.
-  mutating func relay(over channel: Channel, _ wishes: ReadWishes, make: () -> any ReadRelay) -> any ReadRelay {
-    let key = Key(channel: ObjectIdentifier(channel), rack: wishes.rack)
+  mutating func relay(over channel: Channel, _ readOptions: ReadOptions, make: () -> any ReadRelay) -> any ReadRelay {
+    let key = Key(channel: ObjectIdentifier(channel), rack: readOptions.rack)
     if let relay = relays[key], relay.takesMore { return relay }
     let relay = make()
     relays[key] = relay

@@ -1,0 +1,39 @@
+internal import Bytes
+internal import DiskIO
+internal import Model
+internal import Transport
+
+/// Decides when producers have to wait for a disk, so that their writes need not be refused.
+struct WriteThrottle: Sendable {
+  /// With less waiting, a disk would not always have work.
+  private static let backlogBytesMin = 4 << 20
+  /// Smaller writes are not what a disk is behind with, and their callers care about every millisecond.
+  static let writeBytesMin = 4 << 10
+
+  private let backlog: DiskBacklog
+  private let bytesMax: Int
+  private let health: DiskHealth
+  private let folder: UUID128
+
+  init(of partition: LocalPartition) {
+    backlog = partition.log.backlog
+    bytesMax = partition.log.waitingBytesMax
+    health = partition.lane.health
+    folder = partition.folder
+  }
+
+  /// Nil if the caller of `write` need not be considered.
+  init?(for write: borrowing BatchesToAppend, to partition: LocalPartition) {
+    guard partition.log.waitingBytes >= Self.backlogBytesMin,
+      write.batches.reduce(0, { $0 + $1.count }) >= Self.writeBytesMin
+    else { return nil }
+    self.init(of: partition)
+  }
+
+  /// True from half of the limit on, which leaves room for what is under way. Earlier if all disks together take much
+  /// memory. Nobody waits for a disk that hangs.
+  var mustWait: Bool {
+    backlog.bytes >= (CallContext.isMemoryGettingShort ? Self.backlogBytesMin : bytesMax / 2)
+      && !health.isHanging(folder)
+  }
+}
