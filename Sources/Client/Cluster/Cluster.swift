@@ -98,8 +98,8 @@ final class Cluster: Sendable {
     link.execute { $0.apply(.init(answer)) }
   }
 
-  /// Calls the given broker, or another one that forwards the call. One that `isForwardable` takes that way after
-  /// its first failure to get through.
+  /// Calls the given broker, or another one that forwards the call. An `isForwardable` call uses another node once the
+  /// broker is unreachable.
   func call<Request: Message, Answer: Message>(
     broker: Int32, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil,
     isForwardable: Bool = false

@@ -67,10 +67,10 @@ struct MetadataCache {
   /// Incremented with each change.
   private(set) var version = 0
   private var nodesProgress = Progress.unknown
-  /// The IDs of deleted topics, which nodes that are behind may still report, and how far the node was that told. One that
-  /// is further knows better: a backup may have brought the topic back.
+  /// The IDs of deleted topics, which lagging nodes may still report, with the progress of the node that saw the
+  /// deletion. A node ahead of it wins: a backup may have brought the topic back.
   private var gone: [TopicID: Progress] = [:]
-  /// How far the node was from which each topic's ID is known.
+  /// The progress of the node that supplied each topic's ID.
   private var learnedAt: [String: Progress] = [:]
   /// The last IDs of topics that a node did not know.
   private var dropped: [String: TopicID] = [:]
@@ -99,7 +99,7 @@ struct MetadataCache {
     return changes
   }
 
-  /// True if the update is newer, and has other nodes active. Addresses do not count: they vary with the listener.
+  /// True if the update is newer and its active nodes differ. Addresses do not count: they vary with the listener.
   func isBehind(_ update: Update) -> Bool {
     func active(_ nodes: [Node]) -> Set<[Int32]> { Set(nodes.filter(\.isActive).map { [$0.role.rawValue, $0.id] }) }
     return update.progress ?? nodesProgress > nodesProgress && active(update.nodes) != active(nodes)

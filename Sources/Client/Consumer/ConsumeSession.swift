@@ -208,7 +208,7 @@ final class ConsumeSession {
           queue.finish(error)
           continue
         }
-        // The metadata says which partitions exist, or a member's group. Until then, the broker may just be behind.
+        // The metadata, or a member's group, decides what exists. Until then, the broker may just be behind.
         if isListed, refreshed.insert(partition.topic).inserted { link.refresh(partition.topic) }
         let again = loop.now + Self.missingPause
         plan.retry(partition, at: again)
@@ -234,7 +234,7 @@ final class ConsumeSession {
     let call = CallOptions(metadata: route.isDirect ? CallMetadata.direct : Metadata())
     let stream = ConsumeStream(session: self, id: id, leader: leader, route: route, starts: starts)
     streams[id] = stream
-    // Given the rack, a leader would refer to the very replica that is being avoided.
+    // Given the rack, a leader would redirect to the replica that is being avoided.
     let rack = starts.allSatisfy { link.cache.leader(of: $0.partition) == leader } ? "" : rack
     let request = NewswireV1.ConsumeRequest(
       partitions: starts.map { start in

@@ -115,7 +115,7 @@ struct FetchPlan {
   /// True if the partition is read on this stream.
   func reads(_ partition: TopicPartition, on id: StreamID) -> Bool { entries[partition]?.reading == .read(id) }
 
-  /// Records have arrived on a stream that their partition has left. Its broker would go on sending them.
+  /// Records have arrived for a partition that has left the stream. The broker would keep sending them.
   mutating func strayed(_ partition: TopicPartition, on id: StreamID) {
     if entries[partition]?.reading != .ended { close(id) }
   }
@@ -331,7 +331,7 @@ struct FetchPlan {
 }
 
 extension StartPosition {
-  /// True if it is out of range because it lies before the log's first record. An end does so once deletion has passed it.
+  /// True if this out-of-range position is before the log's start. For `.end`, deletion must have overtaken it.
   fileprivate func isBefore(_ logStart: Int64?) -> Bool {
     if case .offset(let offset) = self, let logStart { offset < logStart } else { self == .end }
   }

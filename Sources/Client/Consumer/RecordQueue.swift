@@ -158,7 +158,7 @@ final class RecordQueue: Sendable {
 }
 
 extension ConsumedBatch {
-  /// Leaves out what was read up to `offset` from a leader. A later one may have other records at the same offsets.
+  /// Skips records before `offset`, unless the batch is from a later leader, which may have other records there.
   fileprivate mutating func skip(before offset: Int64, leaderEpoch: Int32) {
     if self.leaderEpoch <= leaderEpoch { firstOffset = max(firstOffset, offset) }
   }

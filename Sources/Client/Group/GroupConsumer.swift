@@ -68,8 +68,8 @@ public final class GroupConsumer: Sendable {
 
   /// Commits all processed records of the assigned partitions. Never moves a committed offset backwards.
   ///
-  /// Throws `partitionNotAssigned` if the member loses its partitions meanwhile. Of those lost before the call, only
-  /// ``RebalanceListener/onLost`` tells.
+  /// Throws `partitionNotAssigned` if the member loses its partitions meanwhile. Only ``RebalanceListener/onLost``
+  /// reports those lost before the call.
   public func commit() async throws {
     try await wait { session, done in session.commitProcessed(nil, done) }
   }
@@ -91,8 +91,8 @@ public final class GroupConsumer: Sendable {
   /// Gives up all partitions, commits if auto-commit is on, and leaves the group. The member's records end.
   ///
   /// A reader has one second to finish its current record; after that, the record is delivered again to another member.
-  /// Cancelling the task stops the waiting, but the member still leaves. So it does if the last commit fails, whose
-  /// error is then thrown.
+  /// Cancelling the task stops the waiting, but the member still leaves. It also leaves if the last commit fails; that
+  /// error is thrown.
   ///
   /// The listener is told without waiting for its earlier calls, which may be the ones that are closing the member. If
   /// it closes the member again then, that returns at once.

@@ -24,7 +24,7 @@ final class GroupSession {
 
   typealias Done = @Sendable (Result<Void, NewswireError>) -> Void
 
-  /// The member that waits for the current task, its listener, before it leaves.
+  /// The ID of the leaving member whose listener the current task is running.
   @TaskLocal static var leavingMember: String?
 
   let cluster: Cluster

@@ -12,7 +12,7 @@ internal import Synchronization
 ///   `flush`, which throws if a record has failed.
 /// - `tryEnqueue` never waits.
 ///
-/// Records for the same partition are written in the order in which they were handed over.
+/// Records for the same partition are written in the order in which they were submitted.
 ///
 /// ```swift
 /// let producer = client.producer()

@@ -22,7 +22,7 @@ public struct UncommittedRecords: Sendable {
   }
 
   /// Handles the log's progress and returns the resulting events in order. Everything before `syncedEnd` is durable;
-  /// after a failure, `givenUp` tells from where on records were discarded, and why.
+  /// after a failure, `givenUp` gives the first discarded offset and the reason.
   public mutating func logProgressed(
     syncedEnd: MetadataOffset, givenUp: (from: MetadataOffset, refusal: Refusal)? = nil
   ) -> [ClusterMetadata.Event] {

@@ -56,8 +56,8 @@ extension Partition {
     let agreed = FollowerAnswer.agreed(
       highWatermark: leadership.highWatermark, logStartOffset: log.logStartOffset)
     guard let lastEpoch = position.lastEpoch else {
-      // A log without batches cannot diverge. But if an earlier leader has let it start beyond where this one began, that was
-      // an unclean election, and the records in between were never deleted.
+      // A log without batches cannot diverge. But if it starts beyond where this leadership began, there was an unclean
+      // election, and the records in between were never deleted.
       let latestStart = max(leadership.startOffset, log.keptStartOffset)
       return position.logEndOffset <= latestStart ? agreed : startOver(history)
     }

@@ -78,7 +78,7 @@ extension Partition {
     switch answer {
     case .agreed(let highWatermark, let logStart):
       following.stage = .copying
-      // The leader doubts the questions of a replica that it has told to begin anew.
+      // The leader distrusts the held offset in questions from a replica it told to start over.
       if following.hasStartedOver, held > .zero { following.toldHeld = nil }
       role = .follower(following)
       learn(highWatermark, logStart, into: &effects)
@@ -105,7 +105,7 @@ extension Partition {
   }
 
   /// Handles the answer to a question that was repeated because the first answer was slow. The leader has forgotten what it
-  /// was about to send, and goes on from there only if it has agreed again.
+  /// was about to send, and resumes at `position` only if it agreed again.
   private mutating func leaderStartedOver(
     at position: ReplicaPosition, _ answer: FollowerAnswer, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
@@ -178,7 +178,7 @@ extension Partition {
   mutating func take(_ delivery: ReplicaBatches, _ moment: Moment, into effects: inout [PartitionEffect]) {
     guard case .follower(let following) = role, following.stage == .copying, following.epoch == delivery.leaderEpoch
     else { return }
-    // Old news. Old batches are different: the leader has started over, and would wait for credit for them.
+    // Ignore stale offsets, but not stale batches: the leader has started over and awaits credit for them.
     if delivery.batches.isEmpty, delivery.baseOffset < log.logEndOffset { return }
     // An empty log may start within a batch that was written after an unclean election.
     if moment.history.epochs.latest == nil,

@@ -186,7 +186,7 @@ public struct Leadership: Sendable {
 
   /// Notes that the log is about to grow beyond `end`.
   ///
-  /// Followers of a log at rest report nothing, so their last report may be older than the permitted lag. Those that
+  /// Followers of an idle log report nothing, so their last report may be older than the permitted lag. Those that
   /// hold everything were caught up until now.
   mutating func logGrows(beyond end: Offset, at now: Instant) {
     defer { grewAt = now }
@@ -293,7 +293,7 @@ public struct Leadership: Sendable {
     answer(log, configuration, into: &effects) { $0.nextOffset <= reached }
   }
 
-  /// True once all others in the in-sync set have cut their logs to agree with this one.
+  /// True once all others in the in-sync set have confirmed that their logs agree with this one.
   public var isFollowedByAll: Bool { inSync.maximal.allSatisfy { $0 == own.broker || follower(on: $0) != nil } }
 
   /// The offset up to which all in-sync replicas hold the log.

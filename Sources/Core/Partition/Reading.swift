@@ -32,8 +32,7 @@ extension Partition {
     }
   }
 
-  /// The bounds for reading from `offset` on, for a caller that expects `leaderEpoch`. `mayFollow` also allows a
-  /// follower.
+  /// The bounds for reading from `offset` on. `mayFollow` also allows a follower.
   ///
   /// An offset between the high watermark and the log's end is valid, although there is nothing to read yet. A follower
   /// that has not reached the offset cannot tell whether it is valid.

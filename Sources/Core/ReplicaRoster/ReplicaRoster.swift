@@ -18,7 +18,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   private var told: (image: MetadataImage, registration: BrokerEpoch)?
   private var entries = PartitionMap<Entry>()
   private var unplaced: UnplacedReplicas<Log>
-  /// The folders that have yet to put aside their copy of a discarded replica.
+  /// The folders that have yet to set aside their copy of a discarded replica.
   private var clearing: [TopicPartition: Set<UUID128>] = [:]
   /// The effects of the current event.
   private var effects: [Effect] = []
@@ -104,7 +104,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     guard let assignment = assignment(of: place) else { return }
     guard let entry = entries[place] else { return add(assignment, disks) }
     if entry.stage == .failed, !assignment.belongs(in: entry.folder), !assignment.state.isInDoubt {
-      // The replica's folder is absent, and it begins anew in another one.
+      // The replica's folder is absent, so it starts over in another one.
       effects.append(.forgetDamage(place))
       return add(assignment, disks)
     }
@@ -114,7 +114,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     effects.append(.update(assignment))
   }
 
-  /// Has a replica begin anew if it is not in the folder that the metadata names, whose failure or loss alone would
+  /// Makes a replica start over if it is not in the folder that the metadata names, whose failure or loss alone would
   /// count. It has left this broker and returned between two images.
   private mutating func noteIfMisplaced(_ assignment: ReplicaAssignment, in folder: UUID128) {
     guard let wanted = assignment.folder, wanted != folder, !assignment.state.isInDoubt else { return }
@@ -218,7 +218,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
       && (state.leaderEpoch > damage.found.leaderEpoch || damage.registration != registration)
   }
 
-  /// Puts the damaged replica aside, to begin with an empty log.
+  /// Sets the damaged replica aside, to restart with an empty log.
   private mutating func mend(_ place: TopicPartition) {
     guard let entry = entries[place], folders.contains(entry.folder) else { return }
     entries[place]?.stage = .mending
@@ -243,7 +243,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   // MARK: Replicas go
 
   /// Removes a replica that is not assigned to this broker. One in use is deleted, because the metadata is recent enough.
-  /// One found at the start is only put aside: the metadata may have lost it, because an older backup was restored.
+  /// One found at the start is only set aside: the metadata may have lost it, because an older backup was restored.
   private mutating func discard(_ place: TopicPartition) {
     if let entry = entries[place] {
       entries[place]?.stage = .deleting
@@ -281,7 +281,7 @@ private struct Entry: Equatable {
     case failed
     /// Being deleted, because the metadata no longer places it here.
     case deleting
-    /// Damaged, and being put aside to begin anew.
+    /// Damaged, and being set aside to start over.
     case mending
   }
 

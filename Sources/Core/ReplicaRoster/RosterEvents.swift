@@ -6,7 +6,7 @@ public import SegmentedLog
 public protocol DiskInventory {
   /// The damage that has been noted for a replica; nil if there is none.
   func damage(of place: TopicPartition) -> ReplicaDamage?
-  /// True if the replica's log has been created in the folder, and not been deleted or put aside since.
+  /// True if the replica's log has been created in the folder, and not been deleted or set aside since.
   func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool
 }
 
@@ -43,7 +43,7 @@ extension ReplicaRoster {
     case update(ReplicaAssignment)
     /// Answer calls for a replica without a log like this.
     case refuse(TopicPartition, Refusal)
-    /// Report that a log could not be opened or put aside, which may be due to its whole folder.
+    /// Report that a log could not be opened or set aside, which may be due to its whole folder.
     case reportFailure(TopicPartition, folder: UUID128, LogFailure)
     /// Report that a log is missing and begins empty, as nobody waits for it or could replace it.
     case reportLoss(TopicPartition)
@@ -55,9 +55,9 @@ extension ReplicaRoster {
     case forgetDamage(TopicPartition)
     /// Come back to a replica later.
     case retry(TopicPartition, after: Duration)
-    /// Close a damaged log, and put it aside for good.
+    /// Close a damaged log, and set it aside for good.
     case quarantine(TopicPartition, folder: UUID128)
-    /// Put aside a log that has not been used since the start, until the next start.
+    /// Set aside a log that has not been used since the start, until the next start.
     case setAside(TopicPartition, folder: UUID128)
     /// Close a log and delete it. `next` is its partition without it; nil if the topic is gone.
     case delete(TopicPartition, folder: UUID128, next: PartitionState?)

@@ -19,12 +19,12 @@ public struct BatchLookup: Hashable, Sendable {
   public let epochs: LeaderEpochHistory
   let version: LogVersion
 
-  /// How much `read` takes at a time of small batches. They are verified while they are in the processor's cache.
+  /// How much `read` reads at a time if batches are small, so that they are verified while in the CPU cache.
   private static let stepBytes = 128 << 10
   /// How much `located` reads at a time: from one indexed batch to the next, if they are small.
   private static let locatingBytes = 8 << 10
 
-  /// Where the batches lie at most, unless the first one exceeds `bytesMax`; nil if its position is not known.
+  /// The byte range that bounds the batches, unless the first one exceeds `bytesMax`; nil if `start` is unknown.
   public var range: Range<Int>? {
     start.map { $0.position..<$0.position + max(0, min(bytesMax, segment.end.position - $0.position)) }
   }
@@ -108,7 +108,7 @@ public struct BatchLookup: Hashable, Sendable {
   ///
   /// `source` fills a buffer from a position in the segment, and returns how many bytes it had.
   ///
-  /// Returns nil if there is no such batch, or its position is not known. `perform` then finds it or tells why not.
+  /// Returns nil if there is no such batch, or its position is not known. `perform` then finds it or reports why not.
   public func read(
     into memory: UnsafeMutableRawBufferPointer,
     from source: (Int, UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int

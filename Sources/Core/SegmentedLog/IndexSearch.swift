@@ -53,7 +53,7 @@ struct IndexSearch<Storage: LogStorage> {
   /// The last but one of the first `count` time entries, if it comes before the last.
   ///
   /// The batches cannot confirm the last one: a flipped offset may name a later batch with the same timestamp, and so
-  /// pass over newer records. Of two entries in the right order, one is intact, and that vouches for the earlier one.
+  /// pass over newer records. If two entries are in order, at least one is intact, so the earlier is safe to use.
   mutating func witnessedEntry(among count: Int) throws(LogFailure) -> TimestampedOffset? {
     guard count > 1, let entry = try timeEntry(count - 2), let witness = try timeEntry(count - 1) else { return nil }
     guard entry.offset < witness.offset, entry.timestamp < witness.timestamp else {

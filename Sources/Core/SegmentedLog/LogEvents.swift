@@ -4,7 +4,7 @@ extension SegmentedLog {
   /// Handles the outcome of effects requested in `generation`.
   public mutating func handle(_ event: LogEvent, generation: UInt32, into effects: inout [LogEffect]) {
     guard generation == self.generation else {
-      // A failed sync counts even from before a cut: the next one would succeed without restoring the lost data.
+      // A failed sync counts even from before a truncation: the next one would succeed without restoring the lost data.
       if case .failed(let failure) = event, !failure.isTransient { effectFailed(failure, into: &effects) }
       return
     }
@@ -16,7 +16,7 @@ extension SegmentedLog {
       if place.offset > syncedEnd.offset { syncedEnd = place }
     case .checkpointed(let checkpoint):
       self.checkpoint = checkpoint
-      // The checkpoint may be at the start of a new segment, and a later cut must not go back before it.
+      // The checkpoint may be at the start of a new segment, and a later truncation must not go back before it.
       if checkpoint.end.offset >= writtenEnd.offset { writtenEnd = checkpoint.end }
       if checkpoint.end.offset >= syncedEnd.offset { syncedEnd = checkpoint.end }
       pendingTruncation = nil
@@ -41,7 +41,7 @@ extension SegmentedLog {
     isRemovalDeferred = !unremoved.isEmpty
     if let first = segments.first, first.base > writtenEnd.segment.base {
       // Everything written has been deleted, but the manifest does not say so yet. The log restarts at its first
-      // remaining segment. That replaces an unwritten cut, whose segment is gone.
+      // remaining segment. That replaces a pending truncation, whose segment is gone.
       let place = LogPosition(offset: first.base, segment: first.id, position: 0)
       pendingTruncation = PendingTruncation(
         point: TruncationPoint(place: place, newest: nil, offsetIndexBytes: 0, timeIndexBytes: 0), isNewSegment: true,
@@ -65,11 +65,11 @@ extension SegmentedLog {
   /// True if `mend` has something to retry, now or after another failure.
   public var needsRepair: Bool { if case .stalled = state { true } else { isRemovalDeferred } }
 
-  /// Retries what a full disk prevented: recording where the log was cut, and removing old segments.
+  /// Retries what a full disk prevented: recording a truncation, and removing old segments.
   public mutating func mend(into effects: inout [LogEffect]) {
     retryDeferredRemoval(into: &effects)
     guard case .stalled = state, let pendingTruncation else { return }
-    // Even if the cut frees nothing: until it is written, the log cannot delete anything.
+    // Even if the truncation frees nothing: until it is recorded, the log cannot delete anything.
     effects.append(.releaseReserve)
     writeCut(pendingTruncation, into: &effects)
   }
@@ -85,8 +85,8 @@ extension SegmentedLog {
     if !cut.isNewSegment { appendCuts(into: &effects) }
   }
 
-  /// Notes the segments that a cut at `point` takes away. The manifest on disk still names them, so their files stay until
-  /// it has been replaced.
+  /// Notes the segments that truncating at `point` drops. The manifest on disk still names them, so their files stay
+  /// until it has been replaced.
   mutating func dropSegments(after point: TruncationPoint) {
     unremoved += segments.filter { $0.base > point.place.segment.base }.map(\.id)
   }
@@ -95,7 +95,7 @@ extension SegmentedLog {
   mutating func cut(to point: TruncationPoint) {
     generation += 1
     layout += 1
-    // The cut truncates the files as well.
+    // The files are truncated as well.
     mayHaveStaleTail = false
     cleaned.truncate(to: point.place.offset)
     segments.removeAll { $0.base > point.place.segment.base }
@@ -135,7 +135,7 @@ extension SegmentedLog {
   }
 }
 
-/// A cut that the manifest on disk does not include yet.
+/// A truncation that the manifest on disk does not include yet.
 struct PendingTruncation: Hashable, Sendable {
   let point: TruncationPoint
   /// True if the log restarts in a segment that does not exist yet.

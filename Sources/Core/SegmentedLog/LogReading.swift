@@ -106,8 +106,8 @@ extension SegmentedLog {
         || writtenEnd == end && checkpoint.number == checkpointsCount && !isSheddingEntries)
   }
 
-  /// The same with the index entries in memory, which can stand for 200 batches and more. Not for a truncation, which
-  /// counts those in the files.
+  /// Like `extent`, plus the index entries in memory, which can cover 200 batches or more. Not for truncation, which
+  /// counts the entries in the files.
   private func searchExtent(ofSegmentAt number: Int) -> SegmentExtent {
     var extent = extent(ofSegmentAt: number)
     if number == segments.count - 1 {

@@ -39,8 +39,8 @@ public struct ProducerStates: Hashable, Sendable {
       while batches.count > ProducerStates.batchesMin, batches[1].lastOffset < acknowledgedEnd { batches.removeFirst() }
     }
 
-    /// Remembers the oldest neighbours as one, because a request can have any number of batches. If there are none, the
-    /// oldest batch is forgotten.
+    /// Merges the oldest two contiguous batches, because a request can have any number of batches. If none are
+    /// contiguous, the oldest is forgotten.
     private mutating func makeRoom() {
       for index in 1..<batches.count - ProducerStates.batchesMin {
         guard let both = batches[index - 1].joined(with: batches[index]) else { continue }
@@ -70,7 +70,7 @@ public struct ProducerStates: Hashable, Sendable {
   static let batchesMax = 64
   /// The maximum number of producers. Beyond it, those that have not written for the longest time are forgotten.
   static let producersMax = 65_536
-  /// More batches than these are not packed, because each verdict on packed ones unpacks them all.
+  /// A state with more batches is not packed, because each verdict on a packed state unpacks all of it.
   private static let packedBatchesMax = 256
   private static let sequenceCount: Int64 = 1 << 31
 

@@ -7,7 +7,7 @@ internal import RecordBatch
 /// log's end. At the end of the segment, its indexes and all of its batches are checked against the manifest's
 /// checksums.
 public struct SegmentCheck: Hashable, Sendable {
-  /// How much is read at a time. Little, because this goes on in a broker that is otherwise at rest.
+  /// How much is read at a time. Small, because this also runs in an otherwise idle broker.
   public static let readBytes = 128 << 10
 
   /// The segment, up to what was durable when the check was created.
@@ -145,7 +145,7 @@ extension SegmentedLog {
     } else if let place, place.version == version, segments[index].base < place.position.offset,
       index < segments.count - 1
     {
-      // Compaction has just verified all of it. Beginning again each time, the pass might never get any further.
+      // Compaction has just verified this segment. If it restarted each time, the pass might never advance.
       index += 1
     }
     return check(ofSegmentAt: index, from: from, bytesMax: bytesMax)
@@ -164,7 +164,7 @@ extension SegmentedLog {
     let start = from ?? SegmentCheck.CheckedPlace(position: beginning, records: 0, version: version)
     let stop = segment.id == syncedEnd.segment ? syncedEnd : readableEnd(ofSegmentAt: index)
     guard start.position.position < stop.position, stop.offset <= syncedEnd.offset else { return nil }
-    // Only a checkpoint tells that the files are as the log knows them.
+    // Only a checkpoint guarantees that the files match the log's state.
     let settled = pendingTruncation == nil ? checkpoint.end.segment : nil
     let isClosed =
       index < segments.count - 1 && segment.base < settled?.base ?? .zero && stop.position == segment.sizeInBytes

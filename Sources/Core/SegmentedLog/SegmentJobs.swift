@@ -7,7 +7,7 @@ public struct TruncationLookup: Hashable, Sendable {
   public let segment: SegmentExtent
   /// The desired end of the log.
   public let offset: Offset
-  /// The segment's newest record, if it is before the cut.
+  /// The segment's newest record, if it survives the truncation.
   let survivor: TimestampedOffset?
 
   /// Performs the search. Throws `damaged` if there is damage before the offset, as that must not be cut off.

@@ -12,7 +12,7 @@ public struct SegmentedLog: Sendable {
   public enum State: Hashable, Sendable {
     /// Accepts reads and appends.
     case open
-    /// The log was cut, but a full disk prevented the manifest from recording it. No appends until `mend` succeeds.
+    /// The log was truncated, but a full disk kept that out of the manifest. No appends until `mend` succeeds.
     indirect case stalled(LogFailure)
     /// The disk failed and its contents are unknown. No more appends, for this reason.
     indirect case failed(LogFailure)
@@ -69,7 +69,7 @@ public struct SegmentedLog: Sendable {
   var seenFrom: Offset
   /// The last checkpoint known to be durable.
   var checkpoint: Checkpoint
-  /// The last cut, until a manifest on disk includes it.
+  /// The last truncation, until a manifest on disk includes it.
   var pendingTruncation: PendingTruncation? {
     get { rareCut.value }
     set { rareCut.value = newValue }
@@ -85,15 +85,15 @@ public struct SegmentedLog: Sendable {
   var checkpointRequested: LogPosition
   /// The log start in the last requested checkpoint.
   var startRequested: Offset
-  /// Set by a compaction pass that left only expired tombstones which another replica still needs: up to where that one
-  /// had come. Until it goes on, another pass would change nothing.
+  /// Set by a compaction pass that left only expired tombstones which another replica still needs: the offset it had
+  /// reached. Until it advances, another pass would change nothing.
   var tombstonesHeldAt: Offset?
   /// True while the disk may hold more of the last segment than is visible: a previous process may have truncated it,
   /// and then had a failed sync.
   var mayHaveStaleTail = false
   /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed after the next one.
   var isRemovalDeferred = false
-  /// True from `shedIndexEntries` until `effectsEnded`, as no event tells when the entries are written.
+  /// True from `shedIndexEntries` until `effectsEnded`, as no event reports when the entries are written.
   public private(set) var isSheddingEntries = false
   var epochFile: EpochFile.State
 
@@ -280,7 +280,7 @@ public struct SegmentedLog: Sendable {
         checksums: SegmentChecksums()))
     end = LogPosition(offset: end.offset, segment: SegmentID(end.offset), position: 0)
     index = IndexBuilder(base: end.offset, intervalBytes: configuration.indexIntervalBytes)
-    // A log that has been cut comes to names that it has had before.
+    // After a truncation, a log can reuse an earlier segment's name.
     unremoved.removeAll { [end] in $0 == end.segment }
     if unremoved.isEmpty { isRemovalDeferred = false }
     effects.append(.createSegment(end.segment))

@@ -111,7 +111,7 @@ struct TailScan {
     let (length, checksum) = (head.length, head.checksum)
     func end(_ length: Int32) -> Int { place.position + RecordBatchHeader.uncountedBytes + Int(length) }
     let possible = place.position + RecordBatchHeader.byteCount...scanner.end
-    // The checksum does not cover the length, and so can tell the right one.
+    // The checksum does not cover the length, so it can identify the correct one.
     for end in [scanner.end] + (0..<32).map({ end(length ^ 1 << $0) }) where possible.contains(end) {
       if try scanner.checksum(from: place.position + RecordBatchHeader.checkedFrom, to: end) == checksum { return end }
     }
@@ -147,8 +147,8 @@ struct TailScan {
     return nil
   }
 
-  /// True if an unwritten sector explains the fault. Records may contain zeros too, so the checksum is asked first
-  /// whether the batch up to `end` is only a bit away from being whole.
+  /// True if an unwritten sector explains the fault. Records may contain zeros too, so the checksum is used to test
+  /// whether the batch up to `end` just has one flipped bit.
   private func looksTorn<Storage>(
     from place: LogPosition, to end: Int, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Bool {

@@ -3,7 +3,7 @@ public import RecordBatch
 
 /// A search for the first record at or after a timestamp.
 public struct TimeLookup: Hashable, Sendable {
-  /// The segments that contain records that new, oldest first.
+  /// The segments with recent enough records, oldest first.
   public let segments: [SegmentExtent]
   /// The timestamp.
   public let timestamp: Timestamp

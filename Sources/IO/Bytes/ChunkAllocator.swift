@@ -7,7 +7,7 @@ public final class ChunkAllocator {
   private var used = 0
   private var chunks = Spares<ByteStorage>(countMax: 16)
 
-  /// Creates a cutter that allocates chunks of `chunkBytes`.
+  /// Creates an allocator with chunks of `chunkBytes`.
   public init(chunkBytes: Int = 16 << 10) {
     self.chunkBytes = chunkBytes
   }

@@ -32,7 +32,7 @@ final class FileCache: Sendable {
     /// Incremented whenever a file is removed from the cache.
     var removals: UInt64 = 0
 
-    /// Takes the files of a log that `isMeant` out of the cache.
+    /// Removes a log's files that match `isMeant`.
     mutating func take(of log: UInt32, where isMeant: (Entry) -> Bool) -> [Entry] {
       guard let entries = logs[log], case let taken = entries.filter(isMeant), !taken.isEmpty else { return [] }
       logs[log] = taken.count < entries.count ? entries.filter { !isMeant($0) } : nil
@@ -51,7 +51,7 @@ final class FileCache: Sendable {
 
   /// A log's files are searched one by one, and a reader can pass through thousands of segments.
   private static let filesOfLogMax = 256
-  /// How long descriptors count as short after they have run out. The next one that is free says little.
+  /// How long descriptors count as scarce after running out. One successful open proves little.
   private static let shortage = Duration.seconds(5)
   /// So many logs are written together however few descriptors there are.
   private static let groupMin = 8
@@ -194,7 +194,7 @@ struct PartitionFiles: LogStorage, Sendable {
   /// Counts files that are kept open for unsynced writes, or no longer if negative.
   func countUnsynced(_ count: Int) { cache.unsyncedCount.wrappingAdd(count, ordering: .relaxed) }
 
-  /// True if descriptors were plentiful when `file` was opened: it has got the lowest free one.
+  /// True if descriptors were plentiful when `file` was opened: `open` returns the lowest free one.
   func canSpare(_ file: FileReference) -> Bool { file.withDescriptor { Int($0) < cache.descriptorsEnd / 2 } }
 
   /// Disk space kept for when the disk is full.
@@ -251,7 +251,7 @@ struct PartitionFiles: LogStorage, Sendable {
     return reference
   }
 
-  /// Without one of its files, a replica is damaged. Only if the disk folder itself is gone has the disk failed.
+  /// Turns a missing file into replica damage, unless the disk folder itself is gone, which is a disk failure.
   func attributed(_ error: LogFailure) -> LogFailure {
     guard case .disk(_, let file, ENOENT, _) = error, file.hasPrefix(path), LogFolder.isPresent(at: parent) else {
       return error

@@ -7,7 +7,7 @@ public import SegmentedLog
 /// The owner of a log, notified on the log's loop.
 public protocol PartitionLogOwner: AnyObject {
   /// Called when the written end, the synced end or the start has moved, before any completion runs. A failure means
-  /// that batches were given up: those beyond `logEndOffset`, which has moved back, or all that were not synced if the
+  /// that batches were discarded: those beyond `logEndOffset`, which has moved back, or all that were not synced if the
   /// log is no longer open.
   func logProgressed(_ failure: LogFailure?)
   /// Called when a compaction has failed.
@@ -119,7 +119,7 @@ public final class PartitionLog {
   public var sizeInBytes: Int { log.sizeInBytes }
   /// The number of segments.
   public var segmentsCount: Int { log.segmentsCount }
-  /// Facts about one segment.
+  /// A summary of a segment.
   public struct SegmentFacts: Hashable, Sendable {
     /// From its first offset to the one after its last.
     public let offsets: Range<Offset>
@@ -154,9 +154,9 @@ public final class PartitionLog {
   ///
   /// The batch must have been validated. It is neither copied nor changed, except that its 61-byte header is stamped in
   /// a copy. `logAppendTime`, if given, becomes the timestamp of all its records. `completion` runs when the batch is
-  /// written, or synced unless `sync` is `never`, or when it has been given up, which frees its offsets again. A
-  /// batch that `isCopy` of a leader's counts only with its size, and is refused only at twice the limit:
-  /// producers must not hold up replication.
+  /// written, or synced unless `sync` is `never`, or when it has been discarded, which frees its offsets again. With
+  /// `isCopy`, a replicated batch counts only its actual size, and is refused only at twice the limit: producers must
+  /// not hold up replication.
   @discardableResult
   public func append(
     _ batch: ByteSlice, leaderEpoch: LeaderEpoch, sync: SyncDemand, now: Timestamp,
@@ -288,7 +288,7 @@ public final class PartitionLog {
   }
 
   private func lookForCut(to offset: Offset, completion: @escaping (Result<Offset, LogFailure>) -> Void) {
-    // The search would take an index for faulty whose last entries are still on their way.
+    // The lookup would consider an index faulty while its last entries are in flight.
     guard handoversCount == 0 else { return afterHandovers { [self] in truncate(to: offset, completion: completion) } }
     // Compaction may have removed older records in favor of some that are truncated now. The rest would be incomplete.
     guard !log.isHollow(cutAt: offset) else {
@@ -432,8 +432,8 @@ public final class PartitionLog {
   /// Writes the index entries that would otherwise wait in memory for the next checkpoint.
   public func shedIndexEntries() { decide { $0.shedIndexEntries(into: &$1) } }
 
-  /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while. A log
-  /// that has to be synced first tells its owner of that, who then calls this again.
+  /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while. If it
+  /// has to be synced first, the owner is notified afterwards and calls this again.
   public func rest() {
     if writtenWaiters.isEmpty { writtenWaiters = [] }
     if syncedWaiters.isEmpty { syncedWaiters = [] }

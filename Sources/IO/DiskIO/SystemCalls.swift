@@ -236,7 +236,7 @@ enum SystemCalls {
 
   private static let temporarySuffix = ".new"
 
-  /// Writes a file next to `name`, without syncing it, over one that is there. After a failure, it does not exist.
+  /// Writes or overwrites the temporary file for `name`, without syncing it. A failed write removes it.
   static func writeTemporary(_ name: String, in folder: String, _ bytes: [UInt8]) throws(LogFailure) {
     let beside = folder + "/" + name + temporarySuffix
     let descriptor = try open(beside, flags: O_CREAT)

@@ -55,7 +55,7 @@ final class WorkQueue<Item: Sendable>: @unchecked Sendable {
     return takeAll(into: &taken) ? taken : nil
   }
 
-  /// Like `takeAll`, in exchange for an empty list whose memory the queue goes on with.
+  /// Like `takeAll`, but swaps with an empty list, whose memory the queue reuses.
   func takeAll(into list: inout [Item]) -> Bool { take { swap(&list, &$0) } != nil }
 
   /// Like `takeAll`, but takes only the oldest item. For queues with several consumers.

@@ -26,8 +26,8 @@ public final class LoopTimer {
     must(uv_timer_start(handle, fired, milliseconds, interval), "uv_timer_start")
   }
 
-  /// How many milliseconds libuv's clock is behind, from which it counts. While timers fire, it must stay behind: libuv goes
-  /// on for as long as any is due, so many that are started again from their own callbacks would keep the loop for ever.
+  /// The lag of libuv's clock, from which timers count, in milliseconds. It must not advance while timers fire: libuv
+  /// fires them until none is due, so timers restarted from their callbacks could hold the loop forever.
   private func clockLag() -> UInt64 {
     guard loop.timers.isFiring else {
       uv_update_time(loop.uv)

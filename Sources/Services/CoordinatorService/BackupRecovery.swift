@@ -6,7 +6,7 @@ internal import Node
 internal import Observability
 
 /// The files that say that a coordinator's metadata may be older than what it has told others: an operator's mark on a
-/// backup, and that of a rotten journal.
+/// backup, and a corrupt journal's mark.
 struct RecoveryMark: Sendable {
   private let paths: [String]
 

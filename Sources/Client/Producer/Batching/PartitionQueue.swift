@@ -7,7 +7,7 @@ internal import RecordBatch
 ///
 /// Batches are stored consecutively in a chunk of memory. The chunk's size adapts to the traffic, so that quiet
 /// partitions use little memory and busy ones can send several batches without a copy. While the pool is full, only
-/// small chunks are to be had.
+/// small chunks are available.
 struct PartitionQueue {
   /// The batch to which records are added.
   struct OpenBatch {
@@ -149,7 +149,7 @@ struct PartitionQueue {
     return true
   }
 
-  /// Loads the memory for the next records while the caller prepares them. It has long left the processor's cache.
+  /// Loads the memory for the next records while the caller prepares them. It has long since left the CPU cache.
   private static func prefetch(after end: UnsafeMutableRawPointer, count: Int) {
     let ahead = end + prefetchBytes
     for line in stride(from: -min(count, prefetchBytes), to: 0, by: 64) { newswire_prefetch(ahead + line) }

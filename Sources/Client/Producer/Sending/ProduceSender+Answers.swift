@@ -216,7 +216,7 @@ extension ProduceSender {
     tellInOrder(slot)
   }
 
-  /// The error to report for a request. One that sounds definite would invite the caller to write the records twice.
+  /// The error to report for a request. A definite error could make the caller write the records twice.
   private func outcome(_ slot: Slot, _ number: ProduceWindow.Number, _ error: NewswireError) -> NewswireError {
     guard !error.leavesOutcomeUnknown, error.reason != .closed, error.reason != .unknownTopic,
       scheduler.requests(of: slot).contains(where: { $0.number == number && $0.mayBeWritten })

@@ -9,7 +9,7 @@ struct AcknowledgedEnd: Hashable {
   let topicID: [UInt8]
   var offset: Int64
   var leaderEpoch: Int32
-  /// True once the sequence numbers have begun anew. A leader then takes the next records whether it has these or not.
+  /// True once the sequence numbers have started over. A leader then accepts new records even if it lacks these.
   var isUnchained = false
   /// False if later records were acknowledged without an offset.
   var isLast = true
@@ -58,7 +58,7 @@ extension ProduceSender {
     acknowledged[run.slot] = end
   }
 
-  /// Forgets the end of the records under earlier numbers. Returns it if `response` is from another leader, which may lack them.
+  /// Removes the end acknowledged before renumbering. Returns it if `response` is from a new leader, which may lack it.
   func takeUnconfirmed(of slot: Slot, before response: NewswireV1.ProduceResponse) -> AcknowledgedEnd? {
     guard acknowledged[slot]?.isUnchained == true, let end = acknowledged[slot].take() else { return nil }
     return end.topicID == response.topicID && end.leaderEpoch != response.partitions.first?.leaderEpoch ? end : nil

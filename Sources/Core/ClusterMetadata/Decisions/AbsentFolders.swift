@@ -2,9 +2,9 @@ import Model
 
 /// Replicas in disk folders that their brokers have come without.
 ///
-/// The folder may come back with everything in it: its disk was not mounted, for instance. So as long as no other replica
-/// leads, such a replica stays where it is and counts as one of a dead broker. Once another one leads, it begins anew in
-/// another folder.
+/// The folder may come back with everything in it: its disk was not mounted, for instance. So as long as no other
+/// replica leads, such a replica stays where it is and counts as one of a dead broker. Once another one leads, it
+/// starts over in another folder.
 extension Draft {
   /// How many absent folders of a broker are remembered.
   private static let absentMax = 256
@@ -42,7 +42,7 @@ extension Draft {
     replica.folder.flatMap { image.broker(replica.broker)?.lacks($0) } ?? false
   }
 
-  /// The place for a replica that begins anew on the broker.
+  /// The place for a replica that starts over on the broker.
   func newPlace(on id: BrokerID) -> ReplicaPlace {
     var placement = Placement(brokers: image.broker(id).map { [counts.load(of: $0)] } ?? [])
     return placement.place(on: id)

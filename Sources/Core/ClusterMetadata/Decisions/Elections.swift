@@ -57,7 +57,7 @@ extension Draft {
   }
 
   /// Elects the live replica with the most complete log. Records that only others hold are lost. If there is none, a
-  /// live broker without the replica's folder begins anew: then all records are lost.
+  /// live broker without the replica's folder starts over: then all records are lost.
   private mutating func electUncleanLeader(
     _ target: ElectLeaders.Target, _ state: PartitionState, _ ends: [BrokerID: OffsetAndEpoch], validateOnly: Bool
   ) throws(Refusal) -> ElectLeaders.Outcome {
@@ -93,8 +93,8 @@ extension Draft {
     }
   }
 
-  /// A broker that can begin anew because its folder is absent. Nil if another active broker has a replica, even if that
-  /// has not said how far it reaches.
+  /// A broker that can start over because its folder is absent. Nil if another active broker has a replica, even if
+  /// that has not said how far it reaches.
   private func beginner(of state: PartitionState) -> BrokerID? {
     let present = state.replicas.filter { !isAbsent($0) }
     guard !present.contains(where: { image.broker($0.broker)?.availability == .active }) else { return nil }

@@ -78,7 +78,7 @@ extension PartitionState {
 
   private func isDamaged(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker } }
 
-  /// True if the replica can only be mended once it is no member.
+  /// True if the replica must stop being a member before it is repaired.
   private func mustLeave(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker && !$0.isOnlyUnsynced } }
 
   /// The damaged member with the most complete log, if all members are damaged and available.

@@ -32,14 +32,14 @@ public struct DamagedReplica: Hashable, Sendable {
 }
 
 /// How far a log reaches, ordered by last leader epoch and then by end offset. Of two replicas, the one with the
-/// greater reach holds more of the most recently acknowledged records.
+/// greater value holds more of the most recently acknowledged records.
 public struct OffsetAndEpoch: Hashable, Comparable, Sendable {
   /// The leader epoch of the last batch; nil if the log is empty.
   public let lastEpoch: LeaderEpoch?
   /// The end of the log, exclusive.
   public let endOffset: Offset
 
-  /// Creates a reach.
+  /// Creates a log end.
   public init(lastEpoch: LeaderEpoch?, endOffset: Offset) {
     self.lastEpoch = lastEpoch
     self.endOffset = endOffset

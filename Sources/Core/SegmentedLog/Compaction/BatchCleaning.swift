@@ -123,7 +123,7 @@ struct BatchCleaning {
     guard reader.position == records.count else { return .same }
     counts.records += Int(header.recordsCount)
     counts.removed += Int(header.recordsCount - kept.count)
-    // A horizon lengthens every record's timestamp. Rather keep the tombstones than make a batch that nobody may open.
+    // A horizon lengthens every record's timestamp. Keep the tombstones rather than exceed the decompression limit.
     let sizeMax = kept.ranges.reduce(Int(kept.count) * Self.horizonBytesMax) { $0 + $1.count }
     let canExpire = header.attributes.hasDeleteHorizon || sizeMax <= RecordBatchView.decompressedBytesMax
     let horizon =
@@ -134,7 +134,7 @@ struct BatchCleaning {
       try fitted(try batch.keeping(kept, of: records, deleteHorizon: horizon, compressor: codecs.compress)))
   }
 
-  /// The batch, with zstd if it has outgrown a message: its producer may have found repetitions that its own codec misses here.
+  /// Recompresses with zstd if the batch exceeds the message limit: its producer may have compressed it better.
   private func fitted(_ batch: [UInt8]) throws(RecordBatchError) -> [UInt8] {
     guard batch.count > TopicConfiguration.messageBytesLimit else { return batch }
     return try batch.withUnsafeBytes { bytes in

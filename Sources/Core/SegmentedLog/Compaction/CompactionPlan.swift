@@ -26,7 +26,7 @@ public struct CompactionPlan: Sendable {
   let dirtyStart: Offset
   /// The exclusive end of the pass. Later records are ignored and stay unchanged.
   public let dirtyEnd: Offset
-  /// About how many bytes lie between the two. The pass reads them twice.
+  /// The approximate size of the dirty range. The pass reads it twice.
   public let dirtyBytes: Int
   /// Tombstones from this offset on are kept even if expired, because a replica copying this log has not reached them.
   /// Nil if no such replica is known.

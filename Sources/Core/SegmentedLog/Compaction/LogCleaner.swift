@@ -72,7 +72,7 @@ public struct LogCleaner<Storage: CompactionStorage> {
     }
   }
 
-  // MARK: Where each key stands last
+  // MARK: Mapping each key's last offset
 
   private mutating func map(
     _ scanner: consuming SegmentScanner<Storage>?, _ part: Int, _ place: LogPosition
@@ -150,7 +150,7 @@ public struct LogCleaner<Storage: CompactionStorage> {
     return .working
   }
 
-  // MARK: The segments made anew
+  // MARK: Rewriting segments
 
   private mutating func clean(_ work: consuming GroupCleaning<Storage>?, _ index: Int) throws(LogFailure) -> Step {
     guard index < groups.count, var cleaning else {

@@ -25,7 +25,7 @@ public struct CleanedPass: Hashable, Sendable {
   public var end: Offset
   /// The time at which all remaining tombstones may be removed; nil if there are none.
   public var deleteHorizon: Timestamp?
-  /// If all remaining tombstones have expired and are kept for another replica: up to where that one had come.
+  /// If all remaining tombstones have expired and are kept for another replica: the offset it had reached.
   var tombstonesHeldAt: Offset?
   /// The log's version when the pass was planned.
   let version: LogVersion

@@ -5,7 +5,7 @@ internal import SegmentedLog
 /// A partition's files during compaction: reads the log's files and creates new ones next to them. Belongs to one
 /// thread.
 final class CleaningFiles: CompactionStorage {
-  /// How much room is left to live writes. A small file leaves only its own size, so that it can still free a full disk.
+  /// Free space left for live writes. A small file leaves only its own size, so compaction can still free a full disk.
   private static let spareBytesMax = 64 << 20
 
   private let files: PartitionFiles

@@ -88,7 +88,7 @@ extension PartitionLog {
   /// The current compaction run, or the latest one since the process started, if any.
   public var compactionRun: CompactionRun? { compaction.run }
 
-  /// True if `applyRetention` met a compaction. It should be called again before the next one.
+  /// True if a compaction deferred `applyRetention`. Call it again before the next one.
   public var hasDeferredRetention: Bool { compaction.hasDeferredRetention }
 
   /// How far the log has been compacted.

@@ -3,7 +3,7 @@ internal import Glibc
 public import Model
 internal import SegmentedLog
 
-/// The files of a damaged replica that was put aside. None is kept open, as they may be removed at any time.
+/// The files of a damaged replica that was set aside. None is kept open, as they may be removed at any time.
 private struct DamagedFiles: LogStorage {
   let path: String
 

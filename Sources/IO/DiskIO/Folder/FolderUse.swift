@@ -31,7 +31,7 @@ public struct FolderUse: Hashable, Sendable {
 
   /// Adds a process that is about to register. If there are too many, the oldest unconfirmed one is dropped.
   mutating func begin(_ process: UUID128) {
-    // Not only in `confirm`: the process serves even if there is no room or descriptor to note that.
+    // Set here too: the process serves even if `confirm` fails for lack of space or descriptors.
     writer = process
     guard processes.last != process else { return }
     // The first version held one more.

@@ -43,7 +43,7 @@ public final class LogFolder: Sendable {
   /// Identifies the folder permanently, wherever it is mounted.
   public let id: UUID128
   private let cluster: Mutex<UUID128?>
-  /// For replicas taken back at this start: when they were first put aside, by folder.
+  /// For replicas restored at this start: when they were first set aside, by folder.
   private let asideSince = Mutex<[String: Int]>([:])
   private let lastUse: Mutex<FolderUse>
   private let listed: ReplicaList
@@ -51,7 +51,7 @@ public final class LogFolder: Sendable {
   private let cache: FileCache
   private let decompressor: LogDecompressor?
 
-  /// An empty file that exists from when a journal is found to have rotted until the metadata takes that into account.
+  /// An empty file that exists from when a replay finds writes lost until the metadata takes that into account.
   public static let lostWritesName = "lost-writes"
 
   private static let kind: UInt32 = 0x4e57_4644
@@ -59,7 +59,7 @@ public final class LogFolder: Sendable {
   private static let deletedSuffix = ".deleted"
   static let damagedSuffix = ".damaged"
   private static let unknownSuffix = ".unknown"
-  /// How long replicas that were put aside are kept, in seconds.
+  /// How long replicas that were set aside are kept, in seconds.
   private static let asideKept = 7 * 24 * 3600
 
   /// True if there is a disk folder at `path`, and not just the place where its disk should be mounted.
@@ -87,7 +87,7 @@ public final class LogFolder: Sendable {
       let identity = try Self.decode(bytes, name)
       id = identity.id
       cluster = Mutex(identity.cluster)
-      // Mends a copy that has rotted. If the disk is full, a later start does it.
+      // Repairs a corrupt copy. If the disk is full, a later start does it.
       let whole = Self.encode(identity.id, identity.cluster)
       if bytes != whole { try? SystemCalls.replace(Self.identityName, in: path, with: whole) }
       // A killed process may have left names here that would not survive a power failure.
@@ -115,7 +115,7 @@ public final class LogFolder: Sendable {
     cache.reserve.keep()
   }
 
-  /// Takes back replicas that were put aside, because the metadata may be complete again.
+  /// Restores replicas that were set aside, because the metadata may be complete again.
   private func restoreUnknown() throws(LogFailure) {
     for name in try SystemCalls.names(in: path) where name.hasSuffix(Self.unknownSuffix) {
       let (aside, folder) = (path + "/" + name, path + "/" + name.dropLast(Self.unknownSuffix.count))
@@ -127,7 +127,7 @@ public final class LogFolder: Sendable {
     if asideSince.withLock({ !$0.isEmpty }) { try SystemCalls.syncFolder(path) }
   }
 
-  /// Keeps a copy that was put aside from ever being taken back, because a new log replaces it.
+  /// Keeps a copy that was set aside from ever being restored, because a new log replaces it.
   func supersedeUnknown(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
     guard try SystemCalls.size(folder + Self.unknownSuffix) != nil else { return }
@@ -147,7 +147,7 @@ public final class LogFolder: Sendable {
     }
   }
 
-  /// Deletes replicas that were put aside more than a week ago: damaged ones, and those unknown to the metadata.
+  /// Deletes replicas that were set aside more than a week ago: damaged ones, and those unknown to the metadata.
   public func removeExpiredSetAside() throws(LogFailure) {
     for name in try SystemCalls.names(in: path)
     where [Self.damagedSuffix, Self.unknownSuffix].contains(where: name.hasSuffix) {
@@ -232,10 +232,10 @@ public final class LogFolder: Sendable {
   /// Restores the reserve.
   public func restoreReserve() { cache.reserve.keep() }
 
-  /// For how many calls in a row a write or sync has been under way; 0 if there is none. Does not access the disk.
+  /// How many calls in a row have found the same write or sync in flight; 0 if none is. Does not access the disk.
   public func checkForStuckWrite() -> Int { cache.progress.look() }
 
-  /// True if a journal has rotted, so that logs may lack their last synced batches. Lasts until `confirm`.
+  /// True if a replay found writes lost, so logs may lack their last synced batches. Lasts until `confirm`.
   public var hasLostWrites: Bool { JournalReplay.hasNotedLoss(in: path) }
 
   // MARK: Partitions
@@ -253,13 +253,13 @@ public final class LogFolder: Sendable {
     }
   }
 
-  /// True if the replica's log has been created here and not been deleted or put aside since.
+  /// True if the replica's log has been created here and not been deleted or set aside since.
   public func hasHeld(_ partition: TopicPartition) -> Bool { listed.contains(partition) }
 
   /// True if `noteRemoved` has something to write. Does not access the disk.
   public var hasUnnotedRemovals: Bool { listed.isOutdated }
 
-  /// Notes durably which logs have been deleted or put aside, of which there may be thousands in a row.
+  /// Notes durably which logs have been deleted or set aside, of which there may be thousands in a row.
   public func noteRemoved() throws(LogFailure) { try listed.add([]) }
 
   /// Notes durably that these logs have been created.
@@ -328,7 +328,7 @@ public final class LogFolder: Sendable {
     return results.withLock { $0.map { $0 ?? .failure(.closed) } }
   }
 
-  /// Marks replicas as deleted, all with one sync. A start removes what `delete` has not come to by then.
+  /// Marks replicas as deleted, all with one sync. The next start removes any that `delete` has not.
   public func condemn(_ partitions: [TopicPartition]) throws(LogFailure) {
     for partition in partitions {
       let folder = path + "/" + partition.description
@@ -340,7 +340,7 @@ public final class LogFolder: Sendable {
     try SystemCalls.syncFolder(path)
   }
 
-  /// Deletes a replica's folder and any copies put aside. Once this returns, they stay deleted even after a power
+  /// Deletes a replica's folder and any copies set aside. Once this returns, they stay deleted even after a power
   /// failure.
   public func delete(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
@@ -350,7 +350,7 @@ public final class LogFolder: Sendable {
     try discard(folder)
   }
 
-  /// Puts a damaged replica's folder aside under another name, so that a new log can be created. Replaces any earlier
+  /// Sets a damaged replica's folder aside under another name, so that a new log can be created. Replaces any earlier
   /// one. It is kept for a week.
   public func quarantine(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
@@ -358,7 +358,7 @@ public final class LogFolder: Sendable {
     try setAside(partition, Self.damagedSuffix)
   }
 
-  /// Puts aside a replica that the metadata does not place here. It was deleted or moved while the broker was away, or
+  /// Sets aside a replica that the metadata does not place here. It was deleted or moved while the broker was away, or
   /// the metadata is older than the replica. It gets another chance at each start, and is kept for a week.
   public func setAsideUnknown(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description

@@ -27,7 +27,7 @@ final class ReplicaList: Sendable {
     let bytes = try SystemCalls.contents("\(folder)/\(Self.name)", bytesMax: Self.bytesMax)
     let listed = Set(bytes.flatMap { try? Self.decode($0) } ?? [])
     replicas.withLock { $0 = listed }
-    // A copy that has rotted is mended.
+    // A corrupt copy is repaired.
     writtenCount.store(bytes.map { $0 == Self.encode(listed) } == false ? -1 : listed.count, ordering: .relaxed)
     do throws(LogFailure) { try add(present) } catch {
       // On a full disk, the next start tries again.

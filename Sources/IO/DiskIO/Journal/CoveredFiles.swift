@@ -31,7 +31,7 @@ struct CoveredFiles {
     if places.count > Self.filesMax { files = nil }
   }
 
-  /// Syncs each file, for as long as there `isTime` after that fraction of them. Returns true if all are durable.
+  /// Syncs each file while `isTime` returns true for the fraction done. Returns true if all are durable.
   ///
   /// A sync of the whole disk would also write what all logs have received since. But only that reports a failed write-back
   /// of a file that has been closed meanwhile, which the kernel may have forgotten.
@@ -47,7 +47,7 @@ struct CoveredFiles {
     return true
   }
 
-  /// Writes back `bytes` in the files, while that `isWanted`, so that a sync of the whole disk finds less to do.
+  /// Writes back `bytes` in the files, while `isWanted` is true, so that a sync of the whole disk finds less to do.
   func writeBack(_ bytes: Int, in folder: String, while isWanted: () -> Bool) throws(LogFailure) {
     guard bytes >= places.count * Self.slicedBytesPerLogMin else { return }
     let sliceCount = max(1, places.count * Self.sliceBytes / bytes)

@@ -15,8 +15,8 @@ internal import Synchronization
 /// This relies on logs being append-only: a position in a file never gets different bytes. Where that does not hold,
 /// because a file is truncated or its name is reused, the journal must `forget` it first.
 final class Journal: Sendable {
-  /// How much of a file's least length is allocated. A sync takes the disk three writes where it makes the file grow,
-  /// and only one elsewhere.
+  /// How much of a file's minimum length is allocated. A sync costs three disk writes if it grows the file, and only
+  /// one otherwise.
   private enum Length { case growing, beingWritten, whole, short }
 
   /// One of the two alternating files.
@@ -41,7 +41,7 @@ final class Journal: Sendable {
     var covered = CoveredFiles()
     var link = LinkWatch()
 
-    /// The size at which the other file should take over, if it covers so many logs.
+    /// The size at which the other file should take over, if this one covers `logs` logs.
     func rotationBytes(for logs: Int) -> Int {
       min(max(logs * Journal.turnBytesPerLog, Journal.rotationBytes.lowerBound), bytesMax)
     }
@@ -75,9 +75,9 @@ final class Journal: Sendable {
     }
   }
 
-  /// The size at which the other file takes over. The least is allocated ahead.
+  /// The size at which the other file takes over. The minimum is preallocated.
   private static let rotationBytes = (8 << 20)...(64 << 20)
-  /// Each turn costs a write to every log that it covers, however little that has got. So turns last longer with more logs.
+  /// Each rotation costs a write to every log covered, however little it received. So more logs mean rarer rotations.
   private static let turnBytesPerLog = 64 << 10
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
   private static let growingBytes = 256 << 10
@@ -93,8 +93,8 @@ final class Journal: Sendable {
   /// other syncs.
   private let descriptors: (settling: Int32, forgetting: Int32)
   private let state: Mutex<State>
-  /// At least the logs that the files cover. All others are asked about without waiting for `state`, which is locked
-  /// during each sync.
+  /// A superset of the logs that the files cover. Lets `forget` skip others without waiting for `state`, which is
+  /// locked during each sync.
   private let logs = Mutex<Set<TopicPartition>>([])
   private let jobs = WorkQueue<Job>()
   private let settling: NamedThread
@@ -252,7 +252,7 @@ final class Journal: Sendable {
     }
     guard let path else { return }
     defer { state.withLock { $0.halves[half].isBeingCleared = false } }
-    // Or a torn first write of the next turn would look like rot among the groups of this one.
+    // Otherwise a torn first write after the next rotation would make the old groups look corrupt.
     do throws(LogFailure) {
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
@@ -299,7 +299,7 @@ final class Journal: Sendable {
       let descriptor = try SystemCalls.open(path, flags: O_CREAT)
       defer { close(descriptor) }
       let zeros = [UInt8](repeating: 0, count: Self.growingBytes)
-      // What is there stays: zeros in front of a group are a sign of rot.
+      // Keep existing bytes: zeros before a group indicate corruption.
       let start = try SystemCalls.size(path) ?? 0
       for position in stride(from: start, to: length, by: zeros.count) where !state.withLock({ $0.isOver }) {
         try SystemCalls.write(descriptor, Array(zeros.prefix(length - position)), at: position, file: path)

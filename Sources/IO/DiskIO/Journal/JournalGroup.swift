@@ -32,13 +32,13 @@ struct JournalGroup {
   static let blockBytes = 4096
   /// The length of a group without pieces, before it is padded.
   static let headBytes = 28
-  /// The largest size. Without it, records that pose as groups could have a replay checksum a file's rest at each block.
+  /// The largest size. Otherwise records posing as groups could make a replay checksum the remaining file per block.
   static let bytesMax = 1 << 20
   private static let kind: UInt32 = 0x4e57_4a47
   private static let version: UInt16 = 1
   private static let pieceBytes = 44
 
-  /// Drawn anew whenever the journal's file is restarted. Groups left over from earlier epochs are ignored.
+  /// Chosen at random whenever the journal's file is restarted. Groups left over from earlier epochs are ignored.
   let epoch: UInt64
   /// The size on disk, in bytes.
   let size: Int

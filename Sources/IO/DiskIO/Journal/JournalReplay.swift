@@ -62,7 +62,7 @@ enum JournalReplay {
     return try outcome.get()
   }
 
-  /// Passes the bytes of each piece, its file, and its position there to `visit`. Returns true if groups have rotted.
+  /// Passes the bytes of each piece, its file, and its position there to `visit`. Returns true if groups are corrupt.
   private static func forEachPiece(
     in bytes: UnsafeRawBufferPointer, _ visit: (UnsafeRawBufferPointer, JournalPlace, Int) -> Void
   ) -> Bool {
@@ -74,9 +74,9 @@ enum JournalReplay {
     while position < bytes.count {
       let rest = bytes.part(position..<bytes.count)
       let group = JournalGroup(rest)
-      // Only the last group can be unfinished. Epochs are random, so one that is nearly the same has rotted itself.
+      // Only the last group can be unfinished. Epochs are random, so a near match means a corrupt epoch.
       if let group, position > intactEnd, isHeadLost || (group.epoch ^ epoch).nonzeroBitCount <= 8 { isCorrupt = true }
-      // The bit that has spoiled the first group may be one of its epoch.
+      // The flipped bit in the first group may be in its epoch.
       if let group, intactEnd == 0, epoch != 0, (group.epoch ^ epoch).nonzeroBitCount == 1 { epoch = group.epoch }
       // A sector of zeros names epoch 0, and so can a record that poses as a group.
       guard let group, group.epoch == epoch, epoch != 0 else {

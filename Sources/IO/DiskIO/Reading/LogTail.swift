@@ -15,7 +15,7 @@ struct LogTail {
   private static let largeChunkBytesMax = 512 << 10
   /// How much is copied for consumers who have stopped keeping up, in units of `smallBytesMax`: 8 MiB.
   private static let creditMax: UInt16 = 512
-  /// How many small batches are copied for followers who have stopped reading little at a time.
+  /// How many small batches are copied after a follower's last small read.
   private static let followersCreditMax: UInt8 = 32
 
   /// When a consumer last read here, in terms of calls of `rest`.

@@ -57,7 +57,7 @@ public enum ReadCheck: Sendable {
   case none
   /// At once, on the loop.
   case atOnce
-  /// By a lookup, which tells what is wrong with them.
+  /// By a lookup, which reports what is wrong with them.
   case lookUp
 }
 
@@ -221,8 +221,8 @@ extension PartitionLog {
     return read.map { .read(noted($0, from: file, isCold: false)) } ?? .lookUp(search)
   }
 
-  /// Evicts what a reader of old records has left in the page cache, and returns its read. That `isCold` if it had to
-  /// wait for the disk.
+  /// Evicts what a reader of old records has left in the page cache, and returns `read`. `isCold` means it had to wait
+  /// for the disk.
   private func noted(_ read: LogRead, from file: FileReference, isCold: Bool) -> LogRead {
     let end = read.next.position
     let key = files.key(.records(end.segment))
@@ -398,8 +398,8 @@ extension PartitionLog {
     }
   }
 
-  /// Verifies the manifest and the epochs on disk, and rewrites them from memory if they have rotted. The result is true
-  /// if they were intact.
+  /// Verifies the manifest and the epochs on disk, and rewrites them from memory if they are corrupt. The result is
+  /// true if they were intact.
   public func checkManifest(completion: @escaping (Result<Bool, LogFailure>) -> Void) {
     let (check, generation) = (log.manifestCheck, log.generation)
     look { (files) throws(LogFailure) in

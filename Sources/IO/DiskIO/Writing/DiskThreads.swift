@@ -30,8 +30,8 @@ public final class DiskThreads: Sendable {
     var folders: [FolderThreads] = []
     /// Memory for stamped batch headers.
     let heads = ChunkAllocator()
-    /// Memory for batches that are verified and then sent. Readers of old records hold theirs for longer, which must not
-    /// cost those of new ones.
+    /// Memory for batches that are verified and then sent. Readers of old records hold theirs for longer, which must
+    /// not starve readers of new ones.
     let sendable = (new: ReadBuffers(countMax: 4), old: ReadBuffers(countMax: 6))
     var scratch: ByteStorage?
     var searchSteps = 0

@@ -168,7 +168,7 @@ final class FolderThreads: Sendable {
 }
 
 extension ArraySlice<Handover> {
-  /// The first handovers, as far as they are of at most `count` logs.
+  /// The longest prefix that involves at most `count` logs.
   fileprivate func prefix(ofLogs count: Int) -> Self {
     guard self.count > count else { return self }
     var logs: Set<ObjectIdentifier> = []

@@ -9,7 +9,7 @@ internal import SegmentedLog
 /// The kernel reports a failed write-back once per descriptor. So the thread opens its own descriptor of the folder,
 /// before its first write there.
 final class GroupSync {
-  /// So many checkpoints at once show that they are frequent, and worth a second manifest file for each log.
+  /// This many checkpoints at once count as frequent, and are worth a second manifest file for each log.
   private static let frequentCount = 8
 
   private var folder: (descriptor: Int32, path: String)?
@@ -19,7 +19,7 @@ final class GroupSync {
   private var pieces: [JournalPiece] = []
   /// The number of pieces that the journal has taken since the last sync of the whole disk.
   private var journaledCount = 0
-  /// Set once a sync of the whole disk has failed. The next one would succeed, without what other logs have lost.
+  /// Set once a sync of the whole disk has failed. The next one would succeed, hiding what other logs have lost.
   private var failure: LogFailure?
 
   deinit { if let folder { close(folder.descriptor) } }

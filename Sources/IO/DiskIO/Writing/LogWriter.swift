@@ -49,7 +49,7 @@ struct WriterStop {
 
 /// Performs the effects of one log, in order, up to the first failure. Belongs to one thread at a time.
 ///
-/// Writes to the end of a segment are collected and written together. A plain sync is put off until the group ends. At
+/// Writes to the end of a segment are collected and written together. A plain sync is deferred until the group ends. At
 /// a checkpoint, a truncation or a new epoch the writer pauses, so that those of many logs can be made durable together.
 final class LogWriter: @unchecked Sendable {
   let files: PartitionFiles
@@ -137,7 +137,7 @@ final class LogWriter: @unchecked Sendable {
     withExtendedLifetime(operations) {}
   }
 
-  /// Performs the operations up to a stop. Some are put off until `finishWrites` and `finishSync`: keep them alive
+  /// Performs the operations up to a stop. Some are deferred until `finishWrites` and `finishSync`: keep them alive
   /// until then.
   func perform(_ operations: [DiskOperation]) {
     // A span avoids copying each of the many operations.
@@ -276,7 +276,7 @@ final class LogWriter: @unchecked Sendable {
     goOn()
   }
 
-  /// Takes the folder's reserve back if this log has needed it, before writes use up its space.
+  /// Restores the folder's reserve if this log released it, before writes use up its space.
   func restoreReserve() { if exchange(&owesReserve, with: false), !files.reserve.isKept { files.reserve.keepRest() } }
 
   /// Starts reading the block that the collected writes continue, if it may have left the page cache. The write would

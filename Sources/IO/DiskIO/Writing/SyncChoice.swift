@@ -6,7 +6,7 @@
 struct SyncChoice {
   /// About how many files a disk writes back together in the time that it takes to sync one.
   private static let writeBacksPerSync = 5
-  /// The most that are synced one by one for the sake of others, which the kernel may have written back already.
+  /// The most files synced one by one to avoid flushing others, which the kernel may have written back already.
   private static let filesApartMax = 16
 
   /// The estimated time for one file.

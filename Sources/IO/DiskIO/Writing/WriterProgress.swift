@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// Shows whether the writing threads of a disk folder get on. A disk that hangs reports no error.
+/// Shows whether the writing threads of a disk folder make progress. A disk that hangs reports no error.
 final class WriterProgress: Sendable {
   /// For each thread that is at work, how many looks have found it at the same group of writes.
   private let looks = Mutex<[ObjectIdentifier: Int]>([:])

@@ -113,7 +113,7 @@ public struct RecordPacker: Sendable {
     return larger.base
   }
 
-  /// Returns the records so far, and begins anew.
+  /// Returns the records so far, and resets.
   public mutating func finish() -> PackedRecords {
     guard let storage = storage.take() else { return .none }
     defer { (count, weight) = (0, 0) }

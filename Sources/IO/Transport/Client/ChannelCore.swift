@@ -284,7 +284,7 @@ final class ChannelCore {
   }
 }
 
-// MARK: - What connections tell
+// MARK: - Connection events
 
 extension ChannelCore: HTTP2ConnectionOwner {
   func connectionReady(_ connection: HTTP2Connection) {

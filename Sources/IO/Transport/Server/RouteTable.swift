@@ -22,7 +22,7 @@ final class Route: Sendable {
   let path: String
   let action: Action
   /// True for a method that only nodes call. The memory that clients hold may be freed only once such calls have got
-  /// through: followers tell what they have, and leaders are replaced. So the budgets do not apply to them.
+  /// through: followers report what they have, and leaders are replaced. So the budgets do not apply to them.
   let isInternal: Bool
 
   init(path: String, action: Action) {

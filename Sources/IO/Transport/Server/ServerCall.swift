@@ -245,8 +245,8 @@ final class ServerCall {
     conclude(end)
   }
 
-  /// A status behind queued data never arrives if the caller has stopped reading. Others get a moment first: gRPC for Go
-  /// reports a reset within a message as INTERNAL.
+  /// A status behind queued data never arrives if the caller has stopped reading. The reset is delayed because gRPC for
+  /// Go reports a reset within a message as INTERNAL.
   private func resetUnlessRead() {
     _ = connection.facts.loop.schedule(after: .milliseconds(500)) { [weak stream, generation = stream.generation] in
       if stream?.generation == generation { stream?.reset(.cancel) }

@@ -33,7 +33,7 @@ final class CallBudget: Sendable {
 
   /// Admits a call with `count` items, besides those that it has already, or refuses it with RESOURCE_EXHAUSTED.
   ///
-  /// Any call fits until others have reached the limit, so that none is too large for good. A single item needs no share,
+  /// Any call fits until others have reached the limit, so that none is always too large. A single item needs no share,
   /// as it takes about as much as its call. Neither do coordinators: elections and groups must not wait for consumers.
   func admit(_ count: Int, _ item: Item, of context: CallContext, besides own: Share? = nil) throws(Refusal) -> Share? {
     guard count > 1, context.callingNode?.role ?? .broker == .broker else { return nil }

@@ -38,7 +38,7 @@ struct RangeChecksum: Sendable {
   }
 
   /// Computes the checksum until the range, the log or the byte limit ends, or damage is found. The replica is then
-  /// reported as damaged. The indexes and the manifest that belong to these records are checked and mended too.
+  /// reported as damaged. The indexes and the manifest that belong to these records are also checked and fixed.
   func perform(on lanes: BrokerLanes) async -> NewswireV1.LogChecksum {
     var sum = RunningSum()
     var refusal: Refusal?

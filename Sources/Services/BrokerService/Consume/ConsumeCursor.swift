@@ -20,9 +20,9 @@ protocol CursorOwner: AnyObject {
 /// Reads one partition, keeps its position, and follows the leader. Belongs to the call's loop.
 final class ConsumeCursor {
   private static let retryAfter = Duration.milliseconds(50)
-  /// How much longer for each other cursor of the loop that waits, so that their attempts cannot take all of its time.
+  /// The extra delay for each other retrying cursor, so that retries cannot take all of the loop's time.
   private static let retrySpacing = Duration.microseconds(20)
-  /// How long to wait after another broker's answer has found no room here.
+  /// How long to wait after a relayed read has failed for lack of memory.
   private static let memoryPause = Duration.milliseconds(500)
   /// How long to wait for a partition without a leader.
   private static let holdMax = Duration.seconds(30)
@@ -43,7 +43,7 @@ final class ConsumeCursor {
   private var lostSince: Instant?
   private var hasAnswered = false
   private var isClosed = false
-  /// Tells a waiting search by time the same.
+  /// Cancels a queued timestamp lookup.
   private var givenUp: Latch?
   /// Watches which replica should be read.
   private var watch: Int?
@@ -90,7 +90,7 @@ final class ConsumeCursor {
     }
   }
 
-  /// Reads from another broker while the metadata says so. That broker would not tell if it was stopped or cut off.
+  /// Reads from another broker while the metadata says so. A paused or cut-off broker would just stay silent.
   private func openElsewhere(_ channel: Channel, _ choice: Choice) {
     guard let relay = owner?.relay(over: channel, readOptions) else { return }
     let remote = RemoteSource(

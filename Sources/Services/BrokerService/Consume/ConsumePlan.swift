@@ -77,7 +77,7 @@ struct ConsumePlan: Sendable {
     }
   }
 
-  /// Limits the size of an answer in memory while that is short.
+  /// Limits the size of an answer while memory is short.
   static func limit(_ bytes: Int, in context: CallContext) -> Int {
     context.hasRoomForLarge ? bytes : min(bytes, bytesMaxWhenShort)
   }

@@ -136,7 +136,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     switch step {
     case .answer(let answer, let packed, let hasMore):
       if packed.bytes.isEmpty { call.send(answer) } else { call.send(answer, with: packed.bytes) }
-      // A turn lasts until what was decoded is sent. After those of all others, it would have been displaced.
+      // A turn lasts until all decoded records are sent. They would be evicted during the others' turns.
       if answer.end { end(cursor) } else { ready.insert(cursor, at: hasMore ? 0 : ready.endIndex) }
     case .waiting: break
     case .failed(let refusal): fail(cursor, refusal)

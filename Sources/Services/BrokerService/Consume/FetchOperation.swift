@@ -19,7 +19,7 @@ final class FetchOperation: CursorOwner {
   private static let silenceMax = Duration.seconds(2)
   /// How long partitions wait for those before them to read first.
   private static let turnsPatience = Duration.milliseconds(200)
-  /// The size of a partition's numbers in the answer.
+  /// The size of a partition's numeric answer fields.
   private static let partitionBytesMax = 90
 
   private let call: UnaryCall<NewswireV1.FetchResponse>
@@ -96,7 +96,7 @@ final class FetchOperation: CursorOwner {
         lastStableOffset: -1, nextOffset: $0.offset)
     }
     cursors = request.partitions.indices.map { cursor(at: $0, of: request) }
-    // What is said about thousands of partitions has to fit into the message too.
+    // The entries of thousands of partitions have to fit into the message too.
     let entriesBytes = answers.reduce(0) { $0 + $1.topic.utf8.count + Self.partitionBytesMax }
     bytesMax = max(1, min(bytesMax, TopicConfiguration.messageBytesLimit - entriesBytes))
     wantedBytes = min(max(1, Int(request.minBytes)), bytesMax)...bytesMax
@@ -168,7 +168,7 @@ final class FetchOperation: CursorOwner {
   /// Makes the answer a small one if memory is short. A single read of batches needs none: it can be sent from its file.
   private func heedMemory() {
     guard takesMemory, reading == nil else { return }
-    // An empty answer may have waited for long enough to be a large one again.
+    // While the answer is empty, its limit can rise again as memory frees up.
     bytesMax = max(bytes, ConsumePlan.limit(bytes == 0 ? wantedBytes.upperBound : bytesMax, in: call.context))
   }
 
@@ -340,7 +340,7 @@ final class FetchOperation: CursorOwner {
       call.context.reserve(-bytes)
       switch result {
       case .success(let response): call.reply(response)
-      // Another fetch verifies the files anew, and reports damage for its own partition.
+      // The next fetch rechecks the files, and reports damage for its own partition.
       case .failure(.damaged): call.fail(Status(.unavailable, "a log has changed while it was being read: fetch again"))
       case .failure(let failure): call.fail(Status(failure.refusal("fetch"), node: node))
       }

@@ -23,7 +23,7 @@ enum ConsumeStart: Sendable {
 /// A reader's options.
 struct ReadOptions: Sendable {
   let isStructured: Bool
-  /// Where plain records stand in the caller's response.
+  /// The response field that holds plain records.
   let recordsField: PackedRecords.Field
   /// The maximum size of one answer.
   let bytesMax: Int
@@ -75,7 +75,7 @@ final class PartitionReader {
   /// Decoded records that have not been requested yet, the next ones last.
   private var prepared: [RecordsPart] = []
   private var preparedBytes = 0
-  /// True if some were dropped since the last answer. That ends the turn, or decoding them again could prolong it for ever.
+  /// True if decoded records were dropped since the last answer. That ends the turn, which might otherwise never end.
   private var wasDisplaced = false
   /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
   private var readIn: LeaderEpoch?
@@ -90,7 +90,7 @@ final class PartitionReader {
     self?.wake()
   }
   private var isCancelled = false
-  /// Tells the reading thread the same. Nil until that has been needed.
+  /// `isCancelled`, for the reading thread. Nil until first needed.
   private var givenUp: Latch?
 
   private init(

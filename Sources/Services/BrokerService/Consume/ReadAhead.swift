@@ -11,7 +11,7 @@ final class ReadAhead {
     let askedAt: Instant
   }
 
-  /// Beyond this, callers lose what was decoded for them if they have been away for `patience`.
+  /// Beyond this, decoded records are dropped for callers that have been idle for `patience`.
   private static let bytesUsual = 16 << 20
   /// Beyond this, all but the latest do.
   private static let bytesMax = 32 << 20
@@ -19,7 +19,7 @@ final class ReadAhead {
   private static let roomMin = 2 << 20
   private static let patience = Duration.seconds(1)
 
-  /// Reads are decoded beside the loop only two at a time, so that each is counted before the next one begins.
+  /// Reads are decoded off the loop only two at a time, so that each is counted before the next one begins.
   let decodings = Turns(atOnce: 2)
   /// Limits what is decompressed on the loop, for all of its readers together.
   let allowance = DecompressionBudget.quick

@@ -4,7 +4,7 @@ internal import Model
 ///
 /// Readers of old records take whatever a machine has left: a handful of them would get the same share of the
 /// processors as everyone else. So they rest when the loop has to wait for a processor while records are being written.
-/// Together they always read faster than is written. Belongs to one loop.
+/// Together they always outpace the writers. Belongs to one loop.
 struct ReplayThrottle {
   /// A reader with at least this much left before the end is reading old records.
   static let bytesBehindMin = 64 << 20

@@ -89,7 +89,7 @@ final class BrokerLane {
   /// How often memory is freed that a burst has left behind.
   static let restInterval = visitInterval * turnsToRest
   private static let checkpointPause = Duration.milliseconds(25)
-  /// From how many replicas on idle logs shed memory, and how many write their index entries in one turn of visits.
+  /// The replica count from which idle logs shed memory, and how many may write their index entries in one turn.
   private static let shedding = (replicasMin: 64, logsPerTurn: 256)
   private var checkpointPace = CheckpointScheduler(bytesMax: 256 << 20, counts: 20...512)
   /// The state of the disks.
@@ -151,8 +151,8 @@ final class BrokerLane {
     if visits.turn.isMultiple(of: Self.turnsToRest) { rest() }
   }
 
-  /// Has an idle log give up its batches' positions and write its index entries, which can both take kilobytes. Thousands
-  /// become idle together, so they take turns in writing. Returns true if the log needs another visit for that.
+  /// Makes an idle log drop its batch positions and write its index entries; both can take kilobytes. Thousands become
+  /// idle together, so they take turns writing. Returns true if the log needs another visit for that.
   func shedMemory(of log: PartitionLog, in folder: UUID128) -> Bool {
     guard partitions.count >= Self.shedding.replicasMin else { return log.isSheddingEntries }
     log.shedPositions()
@@ -318,7 +318,7 @@ final class BrokerLane {
     body()
   }
 
-  /// Removes the replica. `completion` runs once its log is closed, which is made durable only if it `isKept`.
+  /// Removes the replica. `completion` runs once its log is closed. The log is synced only if `isKept`.
   func remove(_ place: TopicPartition, isKept: Bool, completion: @escaping () -> Void) {
     transfers.finish(place)
     failures[place] = nil
@@ -390,7 +390,7 @@ final class BrokerLane {
     drained()
   }
 
-  /// Closes all logs. `completion` runs when that is done, and learns in which folders it has failed.
+  /// Closes all logs. `completion` then receives the folders in which a log was not closed cleanly.
   func closeAll(completion: @escaping (_ unclean: Set<UUID128>) -> Void) {
     stopping.set()
     scrubber.stop()

@@ -31,7 +31,7 @@ final class BrokerLease: Sendable {
     return monotonicNow() < end
   }
 
-  /// True if metadata up to `end` includes everything decided before `moment`, or before the lease was last renewed.
+  /// True if the lease holds, its heartbeat was sent at `moment` or later, and `end` covers that reply's metadata.
   func isKnown(at moment: Instant = Instant(0), by end: MetadataOffset) -> Bool {
     guard holds, let answered = state.withLock({ $0.answered }) else { return false }
     return answered.sentAt >= moment && answered.metadataEnd <= end

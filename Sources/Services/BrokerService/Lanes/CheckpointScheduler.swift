@@ -11,7 +11,7 @@ struct CheckpointScheduler {
   private static let (smallGroupMax, largeGroupMin) = (5, 25)
   /// The limit for the bytes to read, over all logs.
   let bytesMax: Int
-  /// How many checkpoints may be requested at once: at least, however little is written, and at most.
+  /// Bounds on the checkpoints requested at once. The lower one applies however little is written.
   let counts: ClosedRange<Int>
   /// The bytes that would have to be read after a crash, over all logs.
   private(set) var bytes = 0
@@ -38,8 +38,8 @@ struct CheckpointScheduler {
 
   /// The logs with the most bytes to read, enough of them to bring the rest down to the limit.
   ///
-  /// Logs that are written to evenly become worth a checkpoint at the same time, and writes would wait for all of those.
-  /// So they are worked off only twice as fast as the logs have grown since the last call.
+  /// Evenly written logs become due at the same time, and writes would wait for all their checkpoints. So the chosen
+  /// logs cover only about twice the bytes added since the last call.
   mutating func choose() -> [TopicPartition] {
     defer { grownBytes = 0 }
     guard bytes > bytesMax else { return [] }

@@ -44,7 +44,7 @@ struct EarlyWrites {
   /// Removes and returns the writes of one producer, in sequence order.
   mutating func take(of producer: ProducerID) -> [Write] { take { $0.producer.id == producer } }
 
-  /// Lets all writes wait anew, because the missing ones may be on a connection that is not being read.
+  /// Restarts all waits, because the missing ones may be on a connection that is not being read.
   mutating func prolong(at now: Instant) {
     for index in waiting.indices {
       waiting[index].append.until = min(now, waiting[index].append.arrived + Self.extraPatience) + Self.patience

@@ -34,7 +34,7 @@ final class LeaderPartitionSizes: Sendable {
     }
   }
 
-  /// Has all sizes sent again if a coordinator has started anew, before it takes large partitions for small ones.
+  /// Resends all sizes after a coordinator restart, so that it does not mistake large partitions for small ones.
   func note(coordinators: [CoordinatorRegistration]) {
     state.withLock { if $0.coordinators != coordinators { ($0.coordinators, $0.callsLeft) = (coordinators, 0) } }
   }

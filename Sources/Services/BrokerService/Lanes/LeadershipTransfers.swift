@@ -21,10 +21,10 @@ final class LeadershipTransfers {
 
   private var transfers: [TopicPartition: Transfer] = [:]
 
-  /// True while a change of the replica is being put off.
+  /// True while the replica's role change is deferred.
   func contains(_ place: TopicPartition) -> Bool { !transfers.isEmpty && transfers[place] != nil }
 
-  /// Calls `change` once the replica has come to rest, instead of any earlier change that is still waiting.
+  /// Calls `change` once the replica is quiescent. Replaces any earlier change that is still waiting.
   func putOff(_ partition: LocalPartition, _ change: @escaping () -> Void) {
     let place = partition.place
     if transfers[place] != nil {

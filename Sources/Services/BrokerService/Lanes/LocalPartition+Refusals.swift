@@ -24,7 +24,7 @@ extension LocalPartition {
     return Refusal(.resourceExhausted, "the disk is behind: \(waiting) bytes are waiting to be written")
   }
 
-  /// Refuses a read of deleted records. The log's start tells the caller that it is late, and where to go on.
+  /// Refuses a read of deleted records. The log's start shows the caller that it lags, and where to resume.
   func outOfRange(_ offset: Offset) -> Refusal {
     let end = max(log.logStartOffset, state.visible?.end ?? .zero)
     return Refusal(

@@ -27,7 +27,7 @@ final class LocalPartition {
     let caller: any AppendCaller
     let part: Int
     let arrived: Instant
-    /// How long it may wait for earlier writes of the same producer.
+    /// When it stops waiting for its producer's earlier writes.
     var until: Instant
   }
   private var appends = OpenRequests<Append>()
@@ -46,13 +46,13 @@ final class LocalPartition {
   private var readAsFollower: Instant?
   /// True while it does not follow its leader, because its disk hangs.
   private var isSuspended = false
-  /// True while it asks its leader for no batches, because its disk takes none. It still hears what it can delete.
+  /// True while it grants its leader no credit, because its disk takes no writes. It still learns of deletions.
   private(set) var awaitsRoom = false
   private static let readersPatience = Duration.seconds(30)
-  /// It is visited every turn for this many turns after an event, unless it is the only replica.
+  /// For this many turns after an event, it is visited every turn if there are other replicas.
   private static let restlessTurns = 3
   /// It rests after this many quiet turns. The number is high enough that a partition written to every other second,
-  /// one of thousands, does not have to set up its buffers anew each time.
+  /// one of thousands, does not have to reallocate its buffers each time.
   private static let turnsToRest = 10
   /// Nil while no reader has waited since the last rest.
   private var readers: Waiters?
@@ -213,14 +213,14 @@ final class LocalPartition {
   /// True if all of the log is as durable as the topic demands.
   var holdsAll: Bool { state.held == log.logEndOffset }
 
-  /// True if the partition has just been written to, and its leader gives way in `next` although it has not failed.
+  /// True if the partition has just been written to, and `next` transfers leadership away from a working leader.
   func isHandedOver(in next: PartitionState) -> Bool {
     guard lane.visitTurn < appendTurn + Self.restlessTurns, let leader = state.leader, next.leader ?? leader != leader
     else { return false }
     return next.isr.contains(leader) || !next.hasReplica(on: leader)
   }
 
-  /// Handles an event. `batches` are the bytes of those that it names.
+  /// Handles an event. `batches` holds the bytes of its batches.
   private func handle(
     _ event: PartitionEvent, with batches: SmallArray<ByteSlice> = .none, at now: Timestamp = wallClock()
   ) {
@@ -288,7 +288,7 @@ final class LocalPartition {
     wakeAll()
   }
 
-  /// Returns false if the log has refused the batch, so that those after it have no place either.
+  /// Returns false if the log has refused the batch, so that later batches must be skipped too.
   private func append(_ batch: AppendBatch, _ bytes: ByteSlice, at now: Timestamp) -> Bool {
     do throws(LogFailure) {
       let appended = try log.append(
@@ -485,7 +485,7 @@ final class LocalPartition {
   /// The end of the range in which tombstones may be removed: all replicas that copy this log hold it.
   var tombstonesEnd: Offset? { state.tombstonesEnd }
 
-  /// A role that was assigned during the cut begins now.
+  /// A role assigned during the truncation begins now.
   private func logTruncated(_ result: Result<Void, LogFailure>) {
     switch result {
     case .success: changeRole(by: .logTruncated(log.ends))
@@ -496,7 +496,7 @@ final class LocalPartition {
     }
   }
 
-  /// What makes a failure worth its own line in the log. Those of a disk concern all its logs.
+  /// The key that deduplicates log messages. A disk's failure is logged once for all its logs.
   private func logKey(of failure: LogFailure) -> String {
     switch failure {
     case .diskFull, .outOfDescriptors: "\(folder) \(failure.reason)"
@@ -529,7 +529,7 @@ final class LocalPartition {
       place, ReplicaDamage(refusal, end: end, leaderEpoch: assignedEpoch, registration: state.own.epoch))
   }
 
-  /// Asks for a log in the wrong folder to be replaced. It goes on only if others already count on it.
+  /// Asks for a log in the wrong folder to be replaced. It stays in use only if others rely on it.
   func misplaced(_ refusal: Refusal, in partition: PartitionState) {
     assignedEpoch = partition.leaderEpoch
     reportDamage(refusal)
@@ -559,7 +559,7 @@ final class LocalPartition {
   }
 
   /// The bounds for a reader that may come from another broker: a new leader, unknown to this broker, may have given it
-  /// the records before `offset`. Only metadata newer than the question can tell that `offset` does not exist.
+  /// the records before `offset`. Only metadata newer than the request can tell that `offset` does not exist.
   func bounds(
     from offset: Offset, mayFollow: Bool, completion: @escaping (Result<ReadBounds, Refusal>) -> Void
   ) {
@@ -577,7 +577,7 @@ final class LocalPartition {
     refusal.reason == .offsetOutOfRange && offset > log.logEndOffset
   }
 
-  /// Gives up the log. Waiting readers are woken, to go on at another broker.
+  /// Gives up the log. Waiting readers wake and move to another broker.
   private func fail(_ refusal: Refusal) {
     handle(.logFailed(refusal))
     lane.replication.forget(place)

@@ -72,8 +72,8 @@ extension LocalPartition {
     if mayRemoveRecords { log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark) }
   }
 
-  /// False while this broker may have missed a change of the topic's settings that keeps the records. What it removed
-  /// would be lost everywhere once it leads. A disk that is filling up cannot wait for the coordinator.
+  /// False while this broker may have missed a change that extends the topic's retention. What it removed would be lost
+  /// everywhere once it leads. A disk that is filling up cannot wait for the coordinator.
   private var mayRemoveRecords: Bool {
     lane.lease.isKnown(by: lane.image.endOffset)
       && lane.image.topic(place.topic)?.configuration == state.configuration || lane.health.lacksRoom(folder)

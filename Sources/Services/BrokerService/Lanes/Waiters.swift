@@ -21,7 +21,7 @@ final class Waiters {
   /// Ordered by number.
   private var waiting: [Waiter] = []
   private var cancelledCount = 0
-  /// An empty list for those that begin to wait while the others are called.
+  /// An empty list for callbacks added while the others are being called.
   private var spare: [Waiter] = []
   private var lastNumber = 0
   private var pace = WakeThrottle()
@@ -35,7 +35,7 @@ final class Waiters {
     return Ticket(waiters: self, number: lastNumber)
   }
 
-  /// Calls few at once, and many as `WakeThrottle` says: at the earliest after what this tick has to send, such as the
+  /// Calls a few waiters immediately. Many are throttled (`WakeThrottle`), and follow this tick's output, such as the
   /// writer's acknowledgement.
   func callPaced(on loop: EventLoop) {
     guard !isCallComing else { return }

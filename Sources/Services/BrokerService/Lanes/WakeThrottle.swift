@@ -2,8 +2,8 @@ internal import Model
 
 /// Limits how often the readers at a partition's end are woken, so that a hundred of them cost what ten do.
 ///
-/// An answer costs nearly the same for one record as for many. So the more readers wait, the more records each gets at a
-/// time. After a quiet while, nobody has to wait.
+/// An answer costs nearly the same for one record as for many. So the more readers wait, the more records each gets at
+/// a time. After an idle period, nobody waits.
 struct WakeThrottle {
   /// Fewer readers are always woken at once.
   private static let readersMin = 20

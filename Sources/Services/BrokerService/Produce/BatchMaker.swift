@@ -17,7 +17,7 @@ struct BatchMaker {
   private var writer = RecordBatchWriter()
   /// True if the batch's first record has a timestamp of its own.
   private var beginsWithOwnTime = false
-  /// How much larger the batch might be if its request had arrived at another time. A retry must be cut in the same places.
+  /// How much larger the batch might be with another arrival time. A retry must split at the same records.
   private var slackBytes = 0
   private var room: (storage: ByteStorage, offset: Int, count: Int)?
   private(set) var batches = SmallArray<ByteSlice>.none
@@ -113,7 +113,7 @@ struct BatchMaker {
 }
 
 extension TopicConfiguration {
-  /// The size at which a batch is closed. Records that cannot be compressed grow a little when it is tried.
+  /// The size at which a batch is closed. Compression makes incompressible records slightly larger.
   var plainBatchBytesMax: Int { codec == .none ? messageBytesMax : messageBytesMax - messageBytesMax / 64 - 64 }
 }
 
@@ -128,7 +128,7 @@ extension RecordBatchWriter {
 }
 
 extension NewswireV1.Record {
-  /// The record at this place of a batch, as its producer would give it.
+  /// Converts a batch's record back to the form that a producer sends.
   init(_ record: RecordView, of batch: RecordBatchHeader, in block: UnsafeRawBufferPointer) {
     func bytes(_ range: Range<Int>) -> [UInt8] { Array(block[range]) }
     self.init(

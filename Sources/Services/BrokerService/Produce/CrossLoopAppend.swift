@@ -10,7 +10,7 @@ final class CrossLoopAppend: AppendCaller, @unchecked Sendable {
   private var write: BatchesToAppend?
   private var place: TopicPartition
   private var owner: LoopBound<BrokerLane>
-  /// Used at home only, like `window`.
+  /// Only for `home`, like `window`.
   private var caller: (any AppendCaller)?
   private var part = 0
   /// Both are nil if the write has no order to keep.

@@ -54,7 +54,7 @@ final class DecompressionBudget {
     return try work()
   }
 
-  /// Prepares for another request. Those within 10 ms share the limit, or a series of them could keep a loop busy.
+  /// Prepares for another request. Requests within 10 ms share one budget, or a burst could keep a loop busy.
   func renewed(at now: Instant) -> DecompressionBudget {
     if now - renewedAt >= .milliseconds(10) { (bytes, time, renewedAt) = (0, .zero, now) }
     isUsedUp = false
@@ -77,7 +77,7 @@ final class DecompressionBudget {
       bytes += opened.count
       return opened
     } catch {
-      // A failure may have taken as long.
+      // A failure may have cost as much.
       bytes += allowed
       if case .exceedsLimit = error.reason, allowed < limit { isUsedUp = true }
       throw .decompressionFailed(error.description)

@@ -14,10 +14,9 @@ protocol QueuedWrite {
 /// Keeps the order of a stream's writes to each partition while they are on their way to other brokers or other loops.
 /// Belongs to the stream's loop.
 ///
-/// Each request to another broker is a separate call, so only sequence numbers keep them in order. Without these, one
-/// request goes at a time, with all writes that have gathered meanwhile. The window never exceeds the number of batches
-/// that a leader remembers, so the oldest unanswered write can always be sent again. Writes to another loop go in a
-/// `Convoy`.
+/// Each request to another broker is a separate call, so only sequence numbers keep them in order. Without them, one
+/// request goes at a time, carrying all writes queued meanwhile. The window never exceeds the number of batches that a
+/// leader remembers, so the oldest unanswered write can always be sent again. Writes to another loop go in a `Convoy`.
 final class ForwardWindow<Write: QueuedWrite> {
   /// A request in flight.
   struct Ticket {
@@ -57,8 +56,8 @@ final class ForwardWindow<Write: QueuedWrite> {
   /// True if no earlier write could be overtaken, so that `whenFree` would not wait.
   var isClear: Bool { ways.isEmpty && queues.isEmpty && convoys.isEmpty }
 
-  /// Calls `body` as soon as writes to these replicas of this broker cannot overtake earlier ones. That holds for numbered
-  /// ones too: they take no ticket, so any number of them could. Only one caller can wait at a time: the stream's next request.
+  /// Calls `body` as soon as writes to these replicas of this broker cannot overtake earlier ones. Even numbered writes
+  /// wait, as they take no ticket. Only one caller can wait at a time: the stream's next request.
   func whenFree(for places: [TopicPartition], _ body: @escaping () -> Void) {
     next = (places, body)
     letNextGo()
@@ -72,7 +71,7 @@ final class ForwardWindow<Write: QueuedWrite> {
 
   /// Like `enqueue`, for a write that this broker has refused.
   func enqueue(turnedBack write: Write, to place: TopicPartition) {
-    // It had been waiting here for earlier records. The writes that fill the window now wait for this one.
+    // This write was waiting here for earlier records. The later ones that fill the window depend on it.
     if let producer = write.producer, let latest = ways[place]?.producer, producer.precedes(latest) {
       return send([write])
     }

@@ -2,10 +2,10 @@ internal import Model
 internal import RecordBatch
 internal import Runtime
 
-/// Plans a lane's costly produce requests beside its loop, a few at a time. Belongs to the loop.
+/// Plans a lane's costly produce requests off its loop, a few at a time. Belongs to the loop.
 ///
-/// A few kilobytes can take a tenth of a second to decompress, and stay 64 MiB if the topic stores them uncompressed. So
-/// a request that nobody waits for any more is skipped, and what requests have grown by is limited.
+/// A few kilobytes can take a tenth of a second to decompress, and stay 64 MiB if the topic stores them uncompressed.
+/// So abandoned requests are skipped, and the total growth of requests is limited.
 final class HeavyPlans {
   typealias Plan = Result<[PartitionWrite], Refusal>
 
@@ -15,13 +15,13 @@ final class HeavyPlans {
   private let turns = Turns(atOnce: 4)
   /// Compressing all that again with gzip can take seconds, so it must leave threads for other work.
   private let slowTurns = Turns(atOnce: 1)
-  /// By how much unanswered requests are larger than they were when they were received.
+  /// The bytes by which unanswered requests have grown since they were received.
   var grownBytes = 0
 
   init(on loop: EventLoop) { self.loop = loop }
 
-  /// Runs `work` in its turn. `completion` gets a refusal instead if it is no longer wanted, or if it `repacksTo` a
-  /// codec, and so may grow, and there is no room.
+  /// Runs `work` in its turn. `completion` gets a refusal instead if the request is no longer wanted, or if it may grow
+  /// (`repacksTo`) and there is no room.
   func add(
     repacksTo codec: CompressionCodec?, isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Plan,
     completion: @escaping (Plan) -> Void

@@ -7,7 +7,7 @@ internal import Model
 /// Requests that arrive in the same tick stay with one partition until they fill a batch, as with the sticky partitioner
 /// of Kafka's clients. They then share the work of writing, forwarding and replicating.
 ///
-/// Each topic has its own turn, which only such records advance. Otherwise, a caller who alternates between two topics
+/// Each topic has its own turn, moved only by keyless records. Otherwise, a caller who alternates between two topics
 /// would write to every other partition of each.
 struct KeylessPartitioner {
   /// A partition's turn, with the tick's time and the size of its records so far.

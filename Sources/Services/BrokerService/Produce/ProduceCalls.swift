@@ -8,7 +8,7 @@ extension BrokerCalls {
   func produce(_ request: API.ProduceRequest, _ call: UnaryCall<API.ProduceResponse>) {
     let lane = lanes.here(call.loop)
     if lane.sharedBatches.add(request, call, self, on: lane) { return }
-    // Calls that have come earlier stay ahead.
+    // Earlier calls must be appended first.
     lane.sharedBatches.appendAll()
     ProduceOperation.begin(request, for: .call(call), self, on: lane)
   }

@@ -119,8 +119,8 @@ struct ProduceForwarding: Sendable {
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
     if abandoned?.isSet == true { return false }
-    // The leader slows down its own clients instead of refusing them, but not a broker. An attempt that runs out of time
-    // would turn the refusal into doubt.
+    // The leader throttles its own clients, but refuses a forwarding broker. A retry that timed out would turn the
+    // refusal into an unknown outcome.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
     if let refusal, calls.isLeaderBehind(refusal, of: place) { return true }
     guard isNumbered else { return CallRouting.isResolvedByFailover(error) && didNotArrive }
@@ -128,7 +128,7 @@ struct ProduceForwarding: Sendable {
     case .outcomeUnknown: true
     // The records may still be in the old leader's log, and come back with it.
     case .notEnoughReplicas: doubt.isSet
-    // The leader is about to give way to a replica that may have them.
+    // A replica that may have the records is about to take over.
     case .diskFailed, .dataCorrupt: doubt.isSet && calls.view.image.partition(place)?.isr.count ?? 0 > 1
     default: CallRouting.isResolvedByFailover(error)
     }

@@ -9,8 +9,8 @@ internal import RecordBatch
 internal import Runtime
 internal import Transport
 
-/// One produce request: planned, handed over to the partitions' logs, answered once. Belongs to the caller's loop,
-/// and is reused when nothing refers to it any more.
+/// One produce request: planned, dispatched to the partitions' logs, answered once. Belongs to the caller's loop, and
+/// is reused when nothing refers to it any more.
 final class ProduceOperation {
   private typealias API = NewswireV1
   typealias Window = ForwardWindow<Part>
@@ -68,7 +68,7 @@ final class ProduceOperation {
   private var writes: [PartitionWrite] = []
   /// What recompressing has added to the request's size, as counted by the lane.
   private var grownBytes = 0
-  /// The size of the batches that were made of plain records, as counted in their message's place.
+  /// The size of the batches built from plain records, counted against the receive budget.
   private var packedBytes = 0
   private var unanswered = 0
   /// The parts that have been answered. Only kept if there are several.
@@ -77,11 +77,11 @@ final class ProduceOperation {
   private var answeredBy: String?
   /// Set when the call ends unanswered. Nil unless it has been forwarded.
   private var abandoned: Latch?
-  /// For requests in a stream: true while the next request must wait, because this one is not on its way yet.
+  /// For requests in a stream: true while the next request must wait for this one to be dispatched.
   private var isDispatchAwaited = false
   /// Keeps the order of the stream's writes.
   private var window: Window?
-  /// The places in that window of the parts on their way to other brokers.
+  /// The window's tickets for the parts in flight to other brokers.
   private var tickets: [Int: Window.Ticket]?
   /// The number of parts that wait for their turn in the window. The request does not expire meanwhile.
   private var queuedCount = 0
@@ -330,7 +330,7 @@ final class ProduceOperation {
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
     let place = topic.place(writes[index].partition)
-    // It only follows earlier ones. A failed replica would refuse it for its own sake, and the convoy would never end.
+    // If another broker leads, this only trails its convoy, which a failed replica's own refusal would never end.
     let refusal =
       topic.leader(of: place.partition) == calls.id
       ? nil : Refusal(.notLeader, "broker \(calls.id) does not lead \(topic.name)")
@@ -377,8 +377,8 @@ final class ProduceOperation {
     window.enqueue(turnedBack: part, to: part.place)
   }
 
-  /// Forwards parts of a stream's requests that have waited for their turn. Their time counts from now, unless the
-  /// partition has no leader: all of its queue would then wait for one, one after another.
+  /// Forwards parts of a stream's requests that have waited for their turn. Their timeout starts now, unless the
+  /// partition has no leader: the queued writes' timeouts would then add up.
   static func sendInTurn(_ parts: [Part]) {
     guard let first = parts.first?.operation, let last = parts.last, case .stream(let stream, _) = first.caller else {
       return
@@ -396,7 +396,7 @@ final class ProduceOperation {
   /// `isInDoubt` means that the records may already be in a log.
   private func forward(_ parts: [Part], isInDoubt: Bool = false) {
     let first = parts[0]
-    // Without acknowledgements, nobody waits from the start.
+    // Without acknowledgements, the caller never waits.
     if abandoned == nil, acks != .none { abandoned = watchCaller() }
     let forwarding = ProduceForwarding(
       calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,

@@ -81,7 +81,7 @@ enum ProducePlan {
     case little
     /// It would block an event loop for too long.
     case much
-    /// That too, and it may grow: compressed batches have to be stored with another codec, or none.
+    /// Like `much`, and it may grow: compressed batches must be stored with another codec, or none.
     case repacking
   }
 

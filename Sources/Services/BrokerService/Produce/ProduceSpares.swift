@@ -6,8 +6,8 @@ final class ProduceSpares {
   var carriers = Spares<CrossLoopAppend>(countMax: 1024)
   var sharedBatches = Spares<SharedBatch>(countMax: 256)
   var streamBatches = Spares<StreamBatch>(countMax: 256)
-  /// Memory for the batches of single requests, and forwarded ones. Its chunks are small, because one that waits for a
-  /// leader holds its own.
+  /// Memory for the batches of single requests, and forwarded ones. Chunks are small, as a batch that waits for a
+  /// leader pins its chunk.
   let batchMemory = ChunkAllocator()
   /// Memory for shared batches that stay here, in use until they are on disk.
   let sharedBatchMemory = ChunkAllocator(chunkBytes: 128 << 10)

@@ -7,7 +7,7 @@ internal import Transport
 
 /// One `ProduceStream` call. Requests are begun and answered in order, except for those marked as `unordered`.
 ///
-/// A request is begun once the previous one is on its way, where `ForwardWindow` keeps the order. Small ones for the same
+/// A request begins once the previous one is dispatched; `ForwardWindow` then keeps the order. Small ones for the same
 /// partition share a `StreamBatch` until then, or until the tick ends. Belongs to the call's loop.
 final class ProduceStream: StreamHandler, DeferredWork {
   private enum Slot {
@@ -29,7 +29,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
     case nothing
     /// `ProduceOperation.begin` is running.
     case isUnderWay
-    /// The latest request is not on its way yet.
+    /// The latest request awaits its dispatch.
     case waits
   }
 
@@ -90,7 +90,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
     finishIfDone()
   }
 
-  /// The tick is ending, and has already passed its appends to the disk. Those that follow need another.
+  /// The tick is ending, and has already passed its appends to the disk. Later appends need a new tick.
   func onWritable() { if isPaused { lane.loop.schedule(after: .zero) { [self] in holdCaller() } } }
 
   func onClosed(_ end: CallEnd) { close() }
@@ -163,7 +163,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
     }
   }
 
-  /// Called when the latest request is on its way.
+  /// Called once the latest request is dispatched.
   func wasDispatched() {
     let isWaitedFor = beginning == .waits
     beginning = .nothing

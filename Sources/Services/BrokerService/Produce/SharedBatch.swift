@@ -113,7 +113,7 @@ final class SharedBatch {
     for (call, _) in shares { calls.answer(call, .failure(refusal), by: calls.nodeName) }
   }
 
-  /// Lets each call try on its own, because nothing has been written, and they may fare differently: some may be
+  /// Retries each call on its own, because nothing has been written, and their outcomes may differ: some may be
   /// forwarded to a new leader, or fit under a limit that has just been lowered.
   private func separate(after refusal: Refusal) {
     guard let records = records.all() else { return refuse(refusal) }

@@ -2,8 +2,8 @@ internal import Model
 internal import Node
 internal import Transport
 
-/// Where calls come from whose records go to another broker together. That broker gets one call, with one caller's name,
-/// metadata and deadline, so the calls must agree in these.
+/// The origin of calls whose records are forwarded together. The other broker gets one call, with one caller's name,
+/// metadata and deadline, so the calls must agree on these.
 struct SharedOrigin {
   /// That of the first call.
   let context: CallContext

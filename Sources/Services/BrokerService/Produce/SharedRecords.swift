@@ -82,7 +82,7 @@ struct SharedRecords {
 }
 
 extension NewswireV1.ProduceResponse {
-  /// Makes a response about a whole batch, which begins at `baseOffset`, the one for a share of it.
+  /// Turns the response for a whole batch, which begins at `baseOffset`, into that for one share.
   mutating func narrow(to share: SharedRecords.Share, from baseOffset: Int64, _ acks: Acks, _ topic: ResolvedTopic) {
     correlationID = share.correlationID
     partitions[0].recordCount = Int32(share.records.count)

@@ -10,7 +10,7 @@ internal import Runtime
 /// Many plain clients send one record a request. With a batch each, such a record would bring a header of 61 bytes, and
 /// cost a decision, a disk operation and a checksum on every replica and in every reader.
 ///
-/// A request takes part only if nothing speaks against its records, so that it cannot make the others fail. All other
+/// A request takes part only if its records are certain to be valid, so it cannot make the others fail. All other
 /// requests are left to `ProduceOperation`, which knows what to tell them.
 struct SmallRequest {
   private static let bytesMax = 4 << 10
@@ -41,7 +41,7 @@ struct SmallRequest {
     place = topic.place(partition)
   }
 
-  /// True if both want the same of the append.
+  /// True if both have equal acks and timeout.
   func goes(with other: SmallRequest) -> Bool { acks == other.acks && patience == other.patience }
 
   /// Call it once the records have joined a batch. If some have no key, they count towards their partition's turn.

@@ -7,7 +7,7 @@ internal import Transport
 struct WriteThrottle: Sendable {
   /// With less waiting, a disk would not always have work.
   private static let backlogBytesMin = 4 << 20
-  /// Smaller writes are not what a disk is behind with, and their callers care about every millisecond.
+  /// Smaller writes do not cause a disk's backlog, and their callers care about every millisecond.
   static let writeBytesMin = 4 << 10
 
   private let backlog: DiskBacklog
@@ -30,8 +30,8 @@ struct WriteThrottle: Sendable {
     self.init(of: partition)
   }
 
-  /// True from half of the limit on, which leaves room for what is under way. Earlier if all disks together take much
-  /// memory. Nobody waits for a disk that hangs.
+  /// True at half of the limit, which leaves room for writes in flight. Earlier if all disks together take much memory.
+  /// Nobody waits for a disk that hangs.
   var mustWait: Bool {
     backlog.bytes >= (CallContext.isMemoryGettingShort ? Self.backlogBytesMin : bytesMax / 2)
       && !health.isHanging(folder)

@@ -70,7 +70,7 @@ struct BrokerFolders: Sendable {
   }
 
   /// Records in all folders that the process is about to register, or has registered under `epoch`. A folder whose disk
-  /// fails is not used any more; the others still are. It is still told of a new process, as far as it listens.
+  /// fails is not used any more; the others still are. A new process is still recorded in it, if possible.
   func note(_ process: UUID128, epoch: Int64? = nil, _ health: DiskHealth) {
     for folder in all where epoch == nil || health.failure(of: folder.id) == nil {
       do throws(LogFailure) {

@@ -144,7 +144,7 @@ final class DiskHealth: Sendable {
     tellChanged()
   }
 
-  /// Clears the damage, because the replica begins anew or has been removed.
+  /// Clears the damage, because the replica starts over or has been removed.
   func forget(_ place: TopicPartition) { _ = state.withLock { $0.damaged.removeValue(forKey: place) } }
 
   /// The damage of a replica; nil if there is none.
@@ -160,7 +160,7 @@ final class DiskHealth: Sendable {
     let logs = damaged.sorted { $0.key < $1.key }.map { place, damage in
       Self.wire(place, damage.found.end, damage.found.leaderEpoch)
     }
-    // Each only once: the coordinator tells a list that was cut by the number of its replicas.
+    // No duplicates: the coordinator recognizes a truncated list by its number of replicas.
     let others = shortened.filter { damaged[$0.key] == nil }.map { Self.wire($0, $1, .zero) }
     return Array((logs + others).prefix(RegisterBroker.logsMax))
   }

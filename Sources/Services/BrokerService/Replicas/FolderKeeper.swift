@@ -143,7 +143,7 @@ final class FolderKeeper {
     }
   }
 
-  /// Measures the free space, and catches up on what needs some.
+  /// Measures the free space, and retries work that lacked it.
   private static func tidy(_ folder: LogFolder, _ health: DiskHealth) throws(LogFailure) {
     let wasFull = health.fullFolders.contains(folder.id)
     let space = try folder.space()

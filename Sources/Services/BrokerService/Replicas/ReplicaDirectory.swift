@@ -60,7 +60,7 @@ final class ReplicaDirectory: DiskInventory {
     metrics.replicas.set(roster.count)
   }
 
-  /// Looks for damaged replicas that can begin anew. The metadata may have said so before the damage was reported.
+  /// Looks for damaged replicas that can start over. The metadata may allow that before the damage was reported.
   ///
   /// Many may be reported at the same time, so it waits a moment for more.
   func scheduleRepair() {
@@ -92,7 +92,7 @@ final class ReplicaDirectory: DiskInventory {
     case .update(let assignment): lanes.owner(of: assignment.place).execute { $0.update(assignment) }
     case .refuse(let place, let refusal): lanes.owner(of: place).execute { $0.add(refusal, for: place) }
     case .reportFailure(let place, let folder, let failure):
-      // What passes is tried again and again, for thousands of replicas.
+      // Transient failures keep recurring, for thousands of replicas.
       let key = failure.isTransient ? "replica \(folder) \(failure.reason)" : "replica \(place) \(failure)"
       logger.once(key: key, .error, "replica cannot be used", ["partition": "\(place)", "cause": "\(failure)"])
       if case .diskFull = failure { health.full(folder, failure) }

@@ -122,7 +122,7 @@ final class Scrubber {
     }
   }
 
-  /// Checks and mends, out of turn, the indexes of the segments that begin in `offsets`, and with the first of them the
+  /// Checks and repairs, out of turn, the indexes of segments that begin in `offsets`; from the log's start, also the
   /// manifest.
   func checkFiles(of partition: LocalPartition, in offsets: Range<Offset>, completion: @escaping () -> Void) {
     let checks = partition.log.indexChecks(in: offsets).prefix(Self.outOfTurnMax)

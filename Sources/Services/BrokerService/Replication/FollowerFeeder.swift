@@ -34,7 +34,7 @@ final class FollowerFeeder {
   private let quota: SharedQuota
   private var feed = FollowerFeed()
   private var fed = PartitionMap<Fed>()
-  /// The questions that have not been answered yet.
+  /// The divergence queries not answered yet.
   private var asking: [TopicPartition: DivergenceQuery] = [:]
   private var effects: [FeedEffect] = []
   private var outgoing: [NewswireInternalV1.ReplicateResponse] = []
@@ -52,7 +52,7 @@ final class FollowerFeeder {
 
   var member: InSyncSet.Member { outlet.member }
 
-  /// The follower's question about this partition, while it has no answer.
+  /// The follower's unanswered divergence query about this partition.
   func question(about place: TopicPartition) -> DivergenceQuery? { asking[place] }
 
   // MARK: Events

@@ -15,7 +15,7 @@ struct ReplicationSettings: Sendable {
 
 /// Connects the replicas of one lane with their leaders and followers on other brokers. Belongs to the lane's loop.
 final class LaneReplication: DeferredWork {
-  /// A request from a follower that learned of the new leader before the leader itself did.
+  /// A query from a follower that learned of the new leader before the leader itself did.
   private struct EarlyDivergenceQuery {
     let place: TopicPartition
     let feeder: FollowerFeeder
@@ -37,7 +37,7 @@ final class LaneReplication: DeferredWork {
   private var feedersCount = 0
   private var followers = PartitionMap<[FollowerFeeder]>()
   private var early: [TopicPartition: [EarlyDivergenceQuery]] = [:]
-  /// Early requests whose partitions have changed their role since, to be asked again.
+  /// Early queries whose partitions have since changed role, to be handled again.
   private var ripe: [EarlyDivergenceQuery] = []
   private var grown = PartitionMap<LocalPartition>()
   private var due: [FollowerFeeder] = []
@@ -208,8 +208,7 @@ final class LaneReplication: DeferredWork {
     turnIsDue(feeder)
   }
 
-  /// Sends a refusal. If this broker just does not know yet that it leads, the request is kept and answered again
-  /// later.
+  /// Sends a refusal. If this broker just does not know yet that it leads, the query is kept and answered again later.
   private func refused(
     _ place: TopicPartition, _ position: ReplicaPosition, _ refusal: Refusal, _ feeder: FollowerFeeder,
     _ partition: LocalPartition?

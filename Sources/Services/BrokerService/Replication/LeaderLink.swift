@@ -30,7 +30,7 @@ final class LeaderLink: DeferredWork {
     let topicID: [UInt8]
     var intake = ReplicaIntake()
     var isSalvaging = false
-    /// The credit granted with the question, while that or its answer is on its way.
+    /// The credit granted with the divergence query, until that is answered.
     var askingCredit: Int32?
 
     init(_ partition: LocalPartition) {
@@ -83,8 +83,8 @@ final class LeaderLink: DeferredWork {
     }
     guard case .open = state else { return open() }
     let credit = partition.awaitsRoom ? 0 : Int32(ReplicaIntake.creditBytes)
-    // A call loses no message. The answer waits behind other partitions' batches, and for each repetition the leader would
-    // send this one's again.
+    // A stream loses nothing: the answer is just queued after other batches. Each repeated query would make the leader
+    // resend this partition's.
     guard follower.askingCredit != credit else { return }
     follower.askingCredit = credit
     tellings[place] = nil
@@ -268,8 +268,8 @@ final class LeaderLink: DeferredWork {
     }
   }
 
-  /// Takes a batch that is damaged at the leader from this broker's former log. If all replicas have rotted in different
-  /// places, that is the only way for one to become whole.
+  /// Takes a batch that is damaged at the leader from this broker's former log. If all replicas are corrupt in
+  /// different places, that is the only way for one to become whole.
   private func salvage(
     _ notice: NewswireInternalV1.ReplicateResponse, _ epoch: LeaderEpoch, for partition: LocalPartition
   ) {

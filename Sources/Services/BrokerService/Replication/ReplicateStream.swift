@@ -111,8 +111,8 @@ extension InSyncSet.Member {
 }
 
 extension MetadataImage {
-  /// The reason why a process may not follow, because a newer one has registered in its place. Nil if it may, even if
-  /// it is newer than this image.
+  /// Why a process may not follow: its broker is unknown, or a newer process has registered. Nil if it may, even if it
+  /// is newer than this image.
   func fence(of member: InSyncSet.Member) -> Refusal? {
     guard let broker = broker(member.broker) else {
       return Refusal(.fencedBrokerEpoch, "broker \(member.broker) is not registered, as far as is known here")

@@ -3,7 +3,7 @@ internal import Messages
 internal import Runtime
 internal import Synchronization
 
-/// Carries a follower's words to the lane of their partitions. Belongs to the loop that it was last handed to.
+/// Carries a follower's messages to their partitions' lane. Belongs to the loop that it was last handed to.
 final class InboundCarrier: @unchecked Sendable {
   var words: [FollowerMessage] = []
   private var goal: (lane: LoopBound<BrokerLane>, outlet: FollowerOutlet)?

@@ -7,7 +7,7 @@ internal import SegmentedLog
 
 // The encoding of positions, answers and deliveries between brokers.
 
-/// A follower's question whether its log agrees with the leader's.
+/// Asks the leader whether a follower's log agrees with its own.
 struct DivergenceQuery: Equatable, Sendable {
   let position: ReplicaPosition
   /// How many bytes it will take if the logs agree.
@@ -130,7 +130,7 @@ extension NewswireInternalV1.ReplicateResponse {
     return (position, .agreed(highWatermark: Offset(highWatermark), logStartOffset: Offset(logStartOffset)))
   }
 
-  /// The producers that wrote before `start`, where the log begins anew.
+  /// The producers that wrote before `start`, where the log starts over.
   private func earlierProducers(_ start: Offset) throws(MalformedDelivery) -> ProducerStates {
     guard !producers.isEmpty else { return ProducerStates() }
     do throws(LogFailure) {

@@ -81,6 +81,6 @@ public struct MetadataReplica: Sendable {
 }
 
 extension MetadataImage {
-  /// False for a cluster without topics of its users, which may have been founded by accident: its nodes must not cling to it.
+  /// False for a cluster without user topics, which may have been created by accident: nodes must be able to leave it.
   var isInUse: Bool { topics(limit: 2).contains { !$0.name.isInternal } }
 }

@@ -12,7 +12,7 @@ struct TopicWatch {
   private let request: NewswireV1.WatchTopicsRequest
   private let listener: String
   private var told: [TopicID: Topic] = [:]
-  /// The metadata of the last news.
+  /// The metadata last sent.
   private var before = MetadataImage()
   private var missing: Set<NewswireV1.TopicReference> = []
   private var nodes: [NewswireV1.Node] = []

@@ -204,7 +204,7 @@ public final class Membership: Sendable {
 }
 
 extension ErrorReason {
-  /// False for a refusal that lasts until somebody changes the node.
+  /// False for a refusal that lasts until an operator intervenes.
   fileprivate var canPass: Bool {
     switch self {
     case .clusterMismatch, .unsupportedVersion, .permissionDenied, .invalidRequest: false

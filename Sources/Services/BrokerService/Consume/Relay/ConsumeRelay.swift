@@ -7,8 +7,8 @@ internal import Transport
 
 /// A `Consume` call to another broker, for the partitions that are opened within one turn of the loop.
 ///
-/// Answers waiting for callers use up memory that everything received by this broker shares. So little may wait for
-/// each caller. If a caller stops reading, the call is cancelled, and later repeated from there.
+/// Answers waiting for callers use up memory that everything received by this broker shares. So each caller may hold
+/// little. If a caller stops reading, the call is cancelled, and later repeated from there.
 final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   /// With this many bytes waiting for the caller, the other broker is paused. Also the size of one answer.
   private static let bytesMax = 256 << 10
@@ -75,7 +75,7 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
     pause = context.loop.schedule(after: Self.patience) { [weak self] in self?.giveUp() }
   }
 
-  /// Cancels the call, unless a partition could not go on where it is: its end will be elsewhere by then.
+  /// Cancels the call, unless a partition has no offset to resume at yet: its end would have moved.
   @discardableResult
   private func giveUp(_ failure: Refusal? = nil) -> Bool {
     guard !sources.values.contains(where: \.position.needsEnd) else { return false }
