@@ -87,7 +87,7 @@ struct CleaningBoundsTests {
     host.ask { log, effects in log.deleteRecords(before: Offset(2), now: Timestamp(0), into: &effects) }
     try host.perform()
     try host.clean()
-    let segment = try #require(host.log.segmentFacts.first)
+    let segment = try #require(host.log.segmentSummaries.first)
     let gap = try host.disk.files[LogFile.records(segment.id).name]!.current.withUnsafeBytes {
       try RecordBatchHeader(decoding: $0)
     }

@@ -66,7 +66,7 @@ struct CompactionPlanTests {
     #expect(!isDue(try log(Self.rules(ratio: 0), segments: 1)))
     let host = try log(Self.rules(ratio: 0), segments: 6)
     #expect(!isDue(host, highWatermark: Offset(1)))
-    #expect(isDue(host, highWatermark: host.log.segmentFacts[1].offsets.lowerBound))
+    #expect(isDue(host, highWatermark: host.log.segmentSummaries[1].offsets.lowerBound))
   }
 
   @Test("a segment waits until everything in it is as old as the least lag")

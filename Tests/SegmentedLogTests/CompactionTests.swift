@@ -27,7 +27,7 @@ struct CompactionTests {
     let host = try Self.host()
     for index in 0..<30 { try host.append(keyed([("k\(index % 3)", "v\(index)")], timestamp: 1000 + Int64(index))) }
     try host.perform()
-    let active = try #require(host.log.segmentFacts.last).offsets.lowerBound.rawValue
+    let active = try #require(host.log.segmentSummaries.last).offsets.lowerBound.rawValue
     let before = try host.readRecords()
     let passes = try host.clean()
     #expect(passes.count == 1)
@@ -75,7 +75,7 @@ struct CompactionTests {
     for index in 60..<70 { try host.append(keyed([("k\(index % 2)", "v\(index)")])) }
     try host.perform()
     try host.clean()
-    #expect(segments > 8 && host.log.segmentFacts.filter { $0.offsets.upperBound <= Offset(50) }.count <= 2)
+    #expect(segments > 8 && host.log.segmentSummaries.filter { $0.offsets.upperBound <= Offset(50) }.count <= 2)
     let records = try host.readRecords()
     let files = Set(host.disk.fileNames())
     try host.reopen()
@@ -125,7 +125,7 @@ struct CompactionTests {
     let host = try Self.host()
     for index in 0..<40 { try host.append(keyed([("k", "v\(index)")])) }
     try host.perform()
-    let facts = host.log.segmentFacts
+    let facts = host.log.segmentSummaries
     let watermark = facts[2].offsets.lowerBound + 1
     var cleaner = try #require(host.cleaner(highWatermark: watermark))
     var made: [CleanedSegment] = []
@@ -259,10 +259,10 @@ struct CompactionTests {
     let host = try Self.host()
     for index in 0..<30 { try host.append(keyed([("k\(index % 3)", "v\(index)")])) }
     try host.perform()
-    let first = try #require(host.log.segmentFacts.first).id
+    let first = try #require(host.log.segmentSummaries.first).id
     host.disk.files[LogFile.records(first).name]?.current[80] ^= 1
     #expect(throws: LogFailure.self) { try host.clean() }
-    #expect(host.log.segmentFacts.first?.id == first)
+    #expect(host.log.segmentSummaries.first?.id == first)
   }
 
   @Test("a log that was written before there were cleanings is opened, and cleaned")
@@ -294,7 +294,7 @@ struct CompactionTests {
     var made: CleanedSegment?
     while made == nil { if case .swap(let segment) = try cleaner.step() { made = segment } }
     let segment = try #require(made)
-    let second = host.log.segmentFacts[1].offsets.lowerBound
+    let second = host.log.segmentSummaries[1].offsets.lowerBound
     host.ask { log, effects in log.deleteRecords(before: second, now: Timestamp(0), into: &effects) }
     host.ask { log, effects in #expect(!log.swap(in: segment, into: &effects)) }
     try host.perform()

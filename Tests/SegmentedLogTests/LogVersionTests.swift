@@ -105,7 +105,7 @@ struct LogVersionTests {
   @Test("indexes, cleaned segments and finished passes of one log are refused by another, though all is the same")
   func works() throws {
     let (first, second) = (try host(), try host())
-    let closed = try #require(first.log.segmentFacts.first).id
+    let closed = try #require(first.log.segmentSummaries.first).id
     let rebuilt = try #require(first.log.indexRebuild(ofSegment: closed)).perform(on: first.disk)
     var cleaner = try #require(first.cleaner())
     var (swaps, passes) = (0, 0)

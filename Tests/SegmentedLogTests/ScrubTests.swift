@@ -77,7 +77,7 @@ struct ScrubTests {
     let found = try outcomes(host, bytesMax: bytesMax)
     let ends = found.map(\.reached.position)
     #expect(ends.last == host.log.syncedEnd)
-    let segments = host.log.segmentFacts.map(\.sizeInBytes)
+    let segments = host.log.segmentSummaries.map(\.sizeInBytes)
     let bySegment = Dictionary(grouping: ends, by: \.segment)
     #expect(bySegment.count == segments.count)
     #expect(bySegment.values.map { $0.map(\.position).max() ?? 0 }.sorted() == segments.sorted())
@@ -96,13 +96,13 @@ struct ScrubTests {
     let reached = try #require(host.log.check(after: nil, bytesMax: 1)).perform(on: host.disk).reached
     try host.clean()
     let next = try #require(host.log.check(after: reached, bytesMax: 1)).perform(on: host.disk).reached
-    #expect(next.position.segment.base == host.log.segmentFacts[1].offsets.lowerBound)
+    #expect(next.position.segment.base == host.log.segmentSummaries[1].offsets.lowerBound)
   }
 
   @Test("a flipped bit is found wherever it is")
   func flips() throws {
     let host = try written()
-    let names = host.log.segmentFacts.map { LogFile.records($0.id).name }
+    let names = host.log.segmentSummaries.map { LogFile.records($0.id).name }
     var flipped = 0
     for name in names {
       for position in host.disk.files[name]!.current.indices {
@@ -120,7 +120,7 @@ struct ScrubTests {
     "a batch that takes the place of another one, with everything about it right, is found by the segment's checksum")
   func otherBatch() throws {
     let host = try written()
-    let first = try #require(host.log.segmentFacts.first)
+    let first = try #require(host.log.segmentSummaries.first)
     let bytes = host.disk.files[LogFile.records(first.id).name]!.current
     let original = try bytes.withUnsafeBytes { try RecordBatchView(startOf: $0).header }
     // Simulates a disk that loses a write and keeps returning the previous content.
@@ -139,7 +139,7 @@ struct ScrubTests {
   @Test("a flipped bit in an index is found, and the index is as before once it has been made anew")
   func indexFlips() throws {
     let host = try written()
-    let closed = host.log.segmentFacts.filter { !$0.isActive }.map(\.id)
+    let closed = host.log.segmentSummaries.filter { !$0.isActive }.map(\.id)
     var flipped = 0
     for file in closed.flatMap({ [LogFile.offsetIndex($0), .timeIndex($0)] }) {
       let before = host.disk.files[file.name]!.current
@@ -165,7 +165,7 @@ struct ScrubTests {
     host.ask { log, effects in log.rewriteManifest(into: &effects) }
     try host.perform()
     try pass(host)
-    let active = try #require(host.log.segmentFacts.last).id
+    let active = try #require(host.log.segmentSummaries.last).id
     for file in [LogFile.offsetIndex(active), .timeIndex(active)] {
       #expect(host.disk.files[file.name]!.current.count >= 12)
     }
@@ -189,7 +189,7 @@ struct ScrubTests {
     try host.perform()
     let cut = try host.log.truncationLookup(to: Offset(7)).perform(on: host.disk)
     host.ask { log, effects in log.truncate(to: cut, into: &effects) }
-    let (active, now) = (try #require(host.log.segmentFacts.last).id, host.now)
+    let (active, now) = (try #require(host.log.segmentSummaries.last).id, host.now)
     host.ask { log, effects in log.closeSegment(active, now: now, into: &effects) }
     try host.perform()
     #expect(try outcomes(host).filter { $0.indexes == .unknown }.map(\.reached.position.segment) == [active])

@@ -97,7 +97,7 @@ struct DeliveryTests {
       }
       let word = try FollowerMessage(position.wire(place, creditBytes: 77), of: member)
       let question = DivergenceQuery(position: position, creditBytes: 77)
-      guard case .asks(question) = word.matter, word.place == place else {
+      guard case .asks(question) = word.content, word.place == place else {
         Issue.record("\(word)")
         continue
       }

@@ -148,10 +148,10 @@ struct RoutingTests {
 
   @Test("who wants to be told, not served by way of another, is told the address on the caller's own listener")
   func never() async throws {
-    var options = LocalCluster.Options(brokers: 2)
+    var setup = LocalCluster.Options(brokers: 2)
     // Nobody listens there, so nodes that used this address among themselves would fail.
-    options.outside = "unreachable.example:1"
-    try await LocalCluster.with(options) { cluster in
+    setup.outside = "unreachable.example:1"
+    try await LocalCluster.with(setup) { cluster in
       try await cluster.createTopic("t", partitions: 2)
       let leaders = try await leaders(cluster)
       let other = try #require(leaders.firstIndex(of: 2))

@@ -31,7 +31,7 @@ extension Partition {
 
   /// Persists the log start again if a full disk prevented it earlier.
   mutating func settleLogStart(into effects: inout [PartitionEffect]) {
-    guard hasUnsettledStart, !isCutting else { return }
+    guard hasUnsettledStart, !isTruncating else { return }
     switch role {
     case .leader, .follower: effects.append(.moveLogStart(to: wantedLogStart))
     case .leaderless, .failed: break

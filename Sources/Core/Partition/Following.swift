@@ -133,7 +133,7 @@ extension Partition {
     following.hasStartedOver = true
     following.highWatermark = min(following.highWatermark, offset)
     role = .follower(following)
-    isCutting = true
+    isTruncating = true
     effects.append(.emptyLog(beginAt: offset, producers: producers))
   }
 
@@ -143,25 +143,25 @@ extension Partition {
     following.stage = .cutting
     following.highWatermark = min(following.highWatermark, end)
     role = .follower(following)
-    isCutting = true
+    isTruncating = true
     effects.append(.truncateLog(to: end))
   }
 
   mutating func logTruncated(_ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]) {
-    if endCutting(ends, moment, into: &effects) { askLeader(moment, into: &effects) }
+    if endTruncation(ends, moment, into: &effects) { askLeader(moment, into: &effects) }
   }
 
   /// Handles a truncation postponed because the disk is full. The leader is asked again, but not immediately.
   mutating func truncationDeferred(_ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]) {
-    _ = endCutting(ends, moment, into: &effects)
+    _ = endTruncation(ends, moment, into: &effects)
   }
 
   /// Returns true if this replica is still a follower and must ask for its position again.
-  private mutating func endCutting(
+  private mutating func endTruncation(
     _ ends: LogEnds, _ moment: Moment, into effects: inout [PartitionEffect]
   ) -> Bool {
     log = ends
-    isCutting = false
+    isTruncating = false
     if let late = lateAssignment.value.take() {
       assign(late.assignment, late.registration, moment, into: &effects)
       return false

@@ -55,7 +55,7 @@ public struct Partition: Sendable {
   /// The newest known partition epoch.
   public internal(set) var partitionEpoch: PartitionEpoch?
   /// True while the log is being truncated; nothing may be appended.
-  var isCutting = false
+  var isTruncating = false
   /// The newest assignment received during a truncation.
   var lateAssignment = Rare<(assignment: PartitionAssignment, registration: BrokerEpoch)>.none
   private var watermarkBefore: Offset
@@ -178,7 +178,7 @@ public struct Partition: Sendable {
       return
     }
     watermarkBefore = knownWatermark
-    if isCutting {
+    if isTruncating {
       lateAssignment.value = (assignment, epoch)
       role = .leaderless(epoch: assignment.leaderEpoch)
       return

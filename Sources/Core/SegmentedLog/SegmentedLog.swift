@@ -157,7 +157,7 @@ public struct SegmentedLog: Sendable {
   public var segmentsCount: Int { segments.count }
 
   /// The segments, oldest first, for reporting.
-  public var segmentFacts:
+  public var segmentSummaries:
     [(id: SegmentID, offsets: Range<Offset>, sizeInBytes: Int, newest: Timestamp?, isActive: Bool)]
   {
     segments.indices.map { index in

@@ -83,7 +83,7 @@ final class FileCache: Sendable {
   var supportsDirectIO: Bool { canUseDirectIO.load(ordering: .relaxed) }
 
   /// Notes that the file system does not support direct I/O.
-  func staysInCache() { canUseDirectIO.store(false, ordering: .relaxed) }
+  func disableDirectIO() { canUseDirectIO.store(false, ordering: .relaxed) }
 
   /// A number unique to one log in this cache.
   func nextLog() -> UInt32 {
@@ -218,13 +218,13 @@ struct PartitionFiles: LogStorage, Sendable {
     if let open = cache.file(.init(log: log, file: file, isDirectIO: true)) { return open }
     do { return try open(file, flags: SystemCalls.directIO, isDirectIO: true) } catch {
       guard error.refusesDirectIO else { throw error }
-      staysInCache()
+      disableDirectIO()
       return nil
     }
   }
 
   /// Notes that the file system does not support direct I/O.
-  func staysInCache() { cache.staysInCache() }
+  func disableDirectIO() { cache.disableDirectIO() }
 
   /// Creates an empty file, or empties an existing one.
   func create(_ file: LogFile) throws(LogFailure) -> FileReference {

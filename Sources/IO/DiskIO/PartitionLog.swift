@@ -120,7 +120,7 @@ public final class PartitionLog {
   /// The number of segments.
   public var segmentsCount: Int { log.segmentsCount }
   /// A summary of a segment.
-  public struct SegmentFacts: Hashable, Sendable {
+  public struct SegmentSummary: Hashable, Sendable {
     /// From its first offset to the one after its last.
     public let offsets: Range<Offset>
     /// The size of its batches.
@@ -132,9 +132,9 @@ public final class PartitionLog {
   }
 
   /// The segments, oldest first.
-  public var segments: [SegmentFacts] {
-    log.segmentFacts.map {
-      SegmentFacts(offsets: $0.offsets, sizeInBytes: $0.sizeInBytes, newest: $0.newest, isActive: $0.isActive)
+  public var segments: [SegmentSummary] {
+    log.segmentSummaries.map {
+      SegmentSummary(offsets: $0.offsets, sizeInBytes: $0.sizeInBytes, newest: $0.newest, isActive: $0.isActive)
     }
   }
 

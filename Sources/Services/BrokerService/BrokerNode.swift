@@ -155,7 +155,7 @@ public final class BrokerNode: NodeService {
     for lane in lanes.all {
       lane.execute { [sizes] lane in
         lane.start()
-        _ = lane.loop.schedule(every: LeaderPartitionSizes.interval) { sizes.note(lane.takeLedSizes()) }
+        _ = lane.loop.schedule(every: LeaderPartitionSizes.interval) { sizes.note(lane.takeLeaderSizes()) }
         let tidying = Sweep(lane) { $0.tidy() }
         _ = lane.loop.schedule(every: interval ?? .seconds(300)) {
           tidying.begin(lane.partitions.keys)

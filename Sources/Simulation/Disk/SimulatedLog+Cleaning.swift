@@ -26,7 +26,7 @@ extension SimulatedLog {
   /// segment.
   func swap(in segment: CleanedSegment, tombstonesEnd: Offset?) -> (old: [Stored], new: [Stored])? {
     guard log.swap(in: segment, tombstonesEnd: tombstonesEnd, into: &effects),
-      let fact = log.segmentFacts.first(where: { $0.id == segment.id })
+      let fact = log.segmentSummaries.first(where: { $0.id == segment.id })
     else { return nil }
     let start = batches.firstIndex { $0.header.baseOffset >= fact.offsets.lowerBound } ?? batches.count
     let end = batches.firstIndex { $0.header.baseOffset >= fact.offsets.upperBound } ?? batches.count

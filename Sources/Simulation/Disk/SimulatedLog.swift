@@ -48,7 +48,7 @@ final class SimulatedLog {
 
   /// Every batch as it was originally written; flipped bits are undone with `SimulatedDisk.spoiled`.
   private func readAll() -> [Stored] {
-    log.segmentFacts.flatMap { read($0.id, sizeInBytes: $0.sizeInBytes) }
+    log.segmentSummaries.flatMap { read($0.id, sizeInBytes: $0.sizeInBytes) }
   }
 
   func read(_ segment: SegmentID, sizeInBytes: Int) -> [Stored] {
@@ -246,7 +246,7 @@ final class SimulatedLog {
 
   /// Drops the batches of deleted segments.
   func forgetDeleted() {
-    let first = log.segmentFacts.first?.offsets.lowerBound ?? .zero
+    let first = log.segmentSummaries.first?.offsets.lowerBound ?? .zero
     let count = batches.firstIndex { $0.header.baseOffset >= first } ?? batches.count
     batches.removeFirst(count)
   }

@@ -154,8 +154,8 @@ extension PartitionLog {
   func compactionEnded(_ run: CompactionRun, _ failure: LogFailure?) {
     compactionProgressed(run)
     compaction.isAskedFor = false
-    let wasUnderWay = compaction.breakOff.take() != nil
-    if wasUnderWay, compaction.layout == log.layout, case .open = log.state {
+    let wasInFlight = compaction.breakOff.take() != nil
+    if wasInFlight, compaction.layout == log.layout, case .open = log.state {
       compaction.run?.failure = failure
       if let failure { owner?.compactionFailed(files.attributed(failure)) }
     }

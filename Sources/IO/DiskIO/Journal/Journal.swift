@@ -43,7 +43,7 @@ final class Journal: Sendable {
 
     /// The size at which the other file should take over, if this one covers `logs` logs.
     func rotationBytes(for logs: Int) -> Int {
-      min(max(logs * Journal.turnBytesPerLog, Journal.rotationBytes.lowerBound), bytesMax)
+      min(max(logs * Journal.rotationBytesPerLog, Journal.rotationBytes.lowerBound), bytesMax)
     }
 
     /// True if the other file should take over before `size` more bytes are written.
@@ -78,7 +78,7 @@ final class Journal: Sendable {
   /// The size at which the other file takes over. The minimum is preallocated.
   private static let rotationBytes = (8 << 20)...(64 << 20)
   /// Each rotation costs a write to every log covered, however little it received. So more logs mean rarer rotations.
-  private static let turnBytesPerLog = 64 << 10
+  private static let rotationBytesPerLog = 64 << 10
   /// Beyond this size, the next file is allocated in full. That takes a while, but does not block other syncs.
   private static let growingBytes = 256 << 10
   /// Groups up to this size always go to the journal.

@@ -32,7 +32,7 @@ struct DiskReading: LogStorage {
         }
       } catch {
         guard error.refusesDirectIO else { throw error }
-        files.staysInCache()
+        files.disableDirectIO()
         return try files.read(file, at: position, into: buffer)
       }
       let skipped = place - blocks.lowerBound

@@ -162,7 +162,7 @@ private struct LookedUp {
 
 extension PartitionLog {
   /// Lookups for less leave most of a buffer to others while they wait for the disk.
-  private static let smallLookUpBytes = 64 << 10
+  private static let smallLookupBytes = 64 << 10
 
   /// Reads whole batches from `offset` on, if they can be found and read without the disk. Returns at most
   /// `bytesMax`, but at least one batch, and nothing at or beyond `limit`.
@@ -263,7 +263,7 @@ extension PartitionLog {
     let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
     let buffers = thread.buffers(forOld: true)
     // The first batch may be larger than what was asked for.
-    let room = buffers.take(bytesMax...(bytesMax < Self.smallLookUpBytes ? 4 * Self.smallLookUpBytes : .max))
+    let room = buffers.take(bytesMax...(bytesMax < Self.smallLookupBytes ? 4 * Self.smallLookupBytes : .max))
     look { (files) throws(LogFailure) in
       if givenUp?.isSet == true { throw .closed }
       return try LookedUp(search, in: files, readingInto: room)
@@ -338,7 +338,7 @@ extension PartitionLog {
     }
     guard let newest = log.newest, newest.offset >= limit else { return find(log.newest?.timestamp) }
     // The newest record is not below the limit, so look for the newest one that is.
-    let facts = log.segmentFacts
+    let facts = log.segmentSummaries
     let earlier = facts.filter { $0.offsets.upperBound <= limit }.compactMap(\.newest).max()
     // A segment that begins at the limit may not have files yet.
     guard !facts.contains(where: { $0.offsets.lowerBound == limit }) else { return find(earlier) }

@@ -86,7 +86,7 @@ final class WriteRun {
       } catch {
         guard error.refusesDirectIO else { throw error }
         // The rest is written normally.
-        files.staysInCache()
+        files.disableDirectIO()
         return position
       }
       parts = ahead

@@ -166,7 +166,7 @@ final class FetchOperation: CursorOwner {
   private var room: Int { bytesMax - bytes }
 
   /// Makes the answer a small one if memory is short. A single read of batches needs none: it can be sent from its file.
-  private func heedMemory() {
+  private func limitToMemory() {
     guard takesMemory, reading == nil else { return }
     // While the answer is empty, its limit can rise again as memory frees up.
     bytesMax = max(bytes, ConsumePlan.limit(bytes == 0 ? wantedBytes.upperBound : bytesMax, in: call.context))
@@ -184,7 +184,7 @@ final class FetchOperation: CursorOwner {
   private func pump() {
     guard !isPumping else { return }
     isPumping = true
-    heedMemory()
+    limitToMemory()
     while reading == nil, keptAlive != nil, bytes < bytesMax, let index = turns.next(), let cursor = cursors[index] {
       guard turns.silent.contains(index) || wantsMore else { continue }
       reading = cursor

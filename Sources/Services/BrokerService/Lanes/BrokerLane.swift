@@ -20,7 +20,7 @@ final class BrokerLane {
   var image = MetadataImage() {
     didSet {
       latestTopic = nil
-      keylessTurns.keepTopics(of: image)
+      keylessPartitioner.keepTopics(of: image)
       leaders.changed(to: image)
       replication.metadataChanged()
     }
@@ -38,7 +38,7 @@ final class BrokerLane {
   let stopping = Latch()
   /// How many cursors wait to open their partitions again.
   var retryingCursorsCount = 0
-  var keylessTurns = KeylessPartitioner()
+  var keylessPartitioner = KeylessPartitioner()
   /// The replicas on this loop.
   private(set) var partitions = PartitionMap<LocalPartition>()
   /// How many logs have shed their index entries in this turn of visits.
@@ -60,7 +60,7 @@ final class BrokerLane {
   private var nextEnding = 0
   /// The total size of all batches written on this lane.
   var writtenBytes = 0
-  var replayPace = ReplayThrottle()
+  var replayThrottle = ReplayThrottle()
   let readAhead = ReadAhead()
   /// `Consume` calls for many partitions that wait to begin.
   let largeOpenings = Turns(atOnce: 1)
@@ -91,7 +91,7 @@ final class BrokerLane {
   private static let checkpointPause = Duration.milliseconds(25)
   /// The replica count from which idle logs shed memory, and how many may write their index entries in one turn.
   private static let shedding = (replicasMin: 64, logsPerTurn: 256)
-  private var checkpointPace = CheckpointScheduler(bytesMax: 256 << 20, counts: 20...512)
+  private var checkpointScheduler = CheckpointScheduler(bytesMax: 256 << 20, counts: 20...512)
   /// The state of the disks.
   let health: DiskHealth
   /// How long this broker may consider itself the leader of its partitions.
@@ -176,13 +176,13 @@ final class BrokerLane {
 
   /// Notes how many bytes of a replica would have to be read after a crash; `before` is the number noted last.
   func noteBytesSinceCheckpoint(_ place: TopicPartition, _ bytes: Int, before: Int) {
-    checkpointPace.note(place, bytes, before: before)
+    checkpointScheduler.note(place, bytes, before: before)
   }
 
   /// Takes the checkpoints that are due in groups, so that writes in between do not wait for all of them.
   private func takeCheckpoints() {
     let groups = CheckpointScheduler.groups(
-      of: checkpointPace.choose(), countMax: Int(Self.visitInterval / Self.checkpointPause))
+      of: checkpointScheduler.choose(), countMax: Int(Self.visitInterval / Self.checkpointPause))
     for (index, group) in groups.enumerated() {
       _ = loop.schedule(after: Self.checkpointPause * index) { [self] in
         for place in group { partitions[place]?.takeCheckpoint() }
@@ -194,7 +194,7 @@ final class BrokerLane {
   var replicas: [LocalPartition] { partitions.values.sorted { $0.place < $1.place } }
 
   /// The sizes of the partitions that may have changed since the last call; nil for those not led here.
-  func takeLedSizes() -> [TopicPartition: Int?] {
+  func takeLeaderSizes() -> [TopicPartition: Int?] {
     var sizes: [TopicPartition: Int?] = [:]
     for place in resized {
       let led = partitions[place].flatMap { $0.state.leaderEpoch == nil ? nil : $0 }
@@ -312,7 +312,7 @@ final class BrokerLane {
   /// Calls `body`, which applies `state` to a replica: at once, unless a working leader has writes to finish first.
   func change(_ place: TopicPartition, to state: PartitionState?, _ body: @escaping () -> Void) {
     if !isStopping, let state, let partition = partitions[place], partition.isHandedOver(in: state) {
-      return transfers.putOff(partition, body)
+      return transfers.begin(partition, body)
     }
     transfers.finish(place)
     body()

@@ -25,7 +25,7 @@ final class LeadershipTransfers {
   func contains(_ place: TopicPartition) -> Bool { !transfers.isEmpty && transfers[place] != nil }
 
   /// Calls `change` once the replica is quiescent. Replaces any earlier change that is still waiting.
-  func putOff(_ partition: LocalPartition, _ change: @escaping () -> Void) {
+  func begin(_ partition: LocalPartition, _ change: @escaping () -> Void) {
     let place = partition.place
     if transfers[place] != nil {
       transfers[place]?.change = change

@@ -86,7 +86,7 @@ final class LocalPartition {
   /// How long a reader should rest after a read: only if it has much more to read and others need the processor.
   func rest(afterReading read: LogRead) -> Duration {
     guard log.bytesAfter(read.next) >= ReplayThrottle.bytesBehindMin else { return .zero }
-    return lane.replayPace.rest(
+    return lane.replayThrottle.rest(
       afterReading: read.batches.count, at: loop.now, writtenBytes: lane.writtenBytes, waited: processorWait)
   }
 
@@ -263,7 +263,7 @@ final class LocalPartition {
     case .highWatermarkMoved(let offset):
       log.highWatermark = offset
       lane.replication.logGrew(self)
-      readers?.callPaced(on: loop)
+      readers?.callThrottled(on: loop)
     case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
     case .askLeader(let leader, let position):

@@ -37,7 +37,7 @@ final class Waiters {
 
   /// Calls a few waiters immediately. Many are throttled (`WakeThrottle`), and follow this tick's output, such as the
   /// writer's acknowledgement.
-  func callPaced(on loop: EventLoop) {
+  func callThrottled(on loop: EventLoop) {
     guard !isCallComing else { return }
     guard let delay = pace.delay(waking: waiting.count - cancelledCount, at: loop.now) else { return callAll() }
     isCallComing = true

@@ -27,9 +27,9 @@ final class ForwardWindow<Write: QueuedWrite> {
   private struct Way {
     /// The highest stamp among the writes; nil for one without numbers.
     var producer: ProducerStamp?
-    /// The number of the first write in `areUnderWay`.
+    /// The number of the first write in `areInFlight`.
     var first = 0
-    var areUnderWay: [Bool] = []
+    var areInFlight: [Bool] = []
   }
 
   private struct Queue {
@@ -104,18 +104,18 @@ final class ForwardWindow<Write: QueuedWrite> {
     var way = ways[place] ?? Way(producer: producer)
     defer { ways[place] = way }
     if let producer, way.producer?.precedes(producer) == true { way.producer = producer }
-    way.areUnderWay.append(true)
-    return Ticket(place: place, number: way.first + way.areUnderWay.count - 1)
+    way.areInFlight.append(true)
+    return Ticket(place: place, number: way.first + way.areInFlight.count - 1)
   }
 
   /// Notes that the request has been answered.
   func leave(_ ticket: Ticket) {
     guard var way = ways[ticket.place] else { return }
-    way.areUnderWay[ticket.number - way.first] = false
-    let answered = way.areUnderWay.prefix { !$0 }.count
-    way.areUnderWay.removeFirst(answered)
+    way.areInFlight[ticket.number - way.first] = false
+    let answered = way.areInFlight.prefix { !$0 }.count
+    way.areInFlight.removeFirst(answered)
     way.first += answered
-    ways[ticket.place] = way.areUnderWay.isEmpty ? nil : way
+    ways[ticket.place] = way.areInFlight.isEmpty ? nil : way
     letGo(to: ticket.place)
   }
 
@@ -153,7 +153,7 @@ final class ForwardWindow<Write: QueuedWrite> {
   private func mayGo(_ place: TopicPartition, _ producer: ProducerStamp?) -> Bool {
     guard let way = ways[place] else { return true }
     return producer.map { $0.id == way.producer?.id && $0.epoch == way.producer?.epoch } ?? false
-      && way.areUnderWay.count < Self.countMax
+      && way.areInFlight.count < Self.countMax
   }
 }
 

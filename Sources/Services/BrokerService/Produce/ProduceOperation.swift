@@ -142,8 +142,8 @@ final class ProduceOperation {
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
     var keyless = PartitionIndex(0)
     if request.hasKeyless {
-      let turn = lane.keylessTurns.turn(for: request.records.sizeMax, in: topic, at: arrived)
-      lane.keylessTurns.take(turn, in: topic)
+      let turn = lane.keylessPartitioner.turn(for: request.records.sizeMax, in: topic, at: arrived)
+      lane.keylessPartitioner.take(turn, in: topic)
       keyless = turn.partition
     }
     let now = wallClock()
@@ -164,10 +164,10 @@ final class ProduceOperation {
         guard allowance.isUsedUp else { throw error }
       }
     }
-    planBesideLoop(request, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
+    planOffLoop(request, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
   }
 
-  private func planBesideLoop(
+  private func planOffLoop(
     _ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic, at now: Timestamp, keyless: PartitionIndex,
     isRepacking: Bool
   ) {

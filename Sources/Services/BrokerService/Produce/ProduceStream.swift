@@ -28,7 +28,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private enum Beginning {
     case nothing
     /// `ProduceOperation.begin` is running.
-    case isUnderWay
+    case isInFlight
     /// The latest request awaits its dispatch.
     case waits
   }
@@ -148,9 +148,9 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private func beginNext() {
     while beginning == .nothing, !waiting.isEmpty {
       let (write, number) = waiting.removeFirst()
-      beginning = .isUnderWay
+      beginning = .isInFlight
       ProduceOperation.begin(request(for: write), for: .stream(self, number), calls, on: lane, window: window)
-      if beginning == .isUnderWay { beginning = .waits }
+      if beginning == .isInFlight { beginning = .waits }
     }
   }
 

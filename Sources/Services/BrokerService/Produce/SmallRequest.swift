@@ -33,7 +33,7 @@ struct SmallRequest {
       let topic = try? lane.topic(called: request.topic, id: request.topicID), !topic.isInternal,
       let bytes = Self.size(of: request.records, in: topic, at: now)
     else { return nil }
-    turn = request.hasKeyless ? lane.keylessTurns.turn(for: bytes, in: topic, at: lane.loop.now) : nil
+    turn = request.hasKeyless ? lane.keylessPartitioner.turn(for: bytes, in: topic, at: lane.loop.now) : nil
     guard let partition = Self.partition(of: request, topic, keyless: turn?.partition),
       let leader = topic.leader(of: partition)
     else { return nil }
@@ -45,7 +45,7 @@ struct SmallRequest {
   func goes(with other: SmallRequest) -> Bool { acks == other.acks && patience == other.patience }
 
   /// Call it once the records have joined a batch. If some have no key, they count towards their partition's turn.
-  func takeTurn(on lane: BrokerLane) { if let turn { lane.keylessTurns.take(turn, in: topic) } }
+  func takeTurn(on lane: BrokerLane) { if let turn { lane.keylessPartitioner.take(turn, in: topic) } }
 
   /// An upper bound for the size of the records; nil if they are too large or might be refused.
   private static func size(of records: [NewswireV1.Record], in topic: ResolvedTopic, at now: Timestamp) -> Int? {

@@ -53,14 +53,14 @@ final class FollowerFeeder {
   var member: InSyncSet.Member { outlet.member }
 
   /// The follower's unanswered divergence query about this partition.
-  func question(about place: TopicPartition) -> DivergenceQuery? { asking[place] }
+  func query(about place: TopicPartition) -> DivergenceQuery? { asking[place] }
 
   // MARK: Events
 
   /// Notes that the follower has asked about a partition.
-  func asked(_ question: DivergenceQuery, about place: TopicPartition) {
+  func asked(_ query: DivergenceQuery, about place: TopicPartition) {
     drop(place)
-    asking[place] = question
+    asking[place] = query
   }
 
   /// Sends the answer to the follower, and starts sending the log if both agree.

@@ -19,7 +19,7 @@ final class LaneReplication: DeferredWork {
   private struct EarlyDivergenceQuery {
     let place: TopicPartition
     let feeder: FollowerFeeder
-    let question: DivergenceQuery
+    let query: DivergenceQuery
   }
 
   private unowned let lane: BrokerLane
@@ -101,8 +101,8 @@ final class LaneReplication: DeferredWork {
   func forget(_ place: TopicPartition) {
     if let leader = leaders[place] { leave(leader, place) }
     for feeder in followers.removeValue(forKey: place) ?? [] { feeder.drop(place) }
-    guard let questions = early.removeValue(forKey: place) else { return }
-    ripe += questions
+    guard let queries = early.removeValue(forKey: place) else { return }
+    ripe += queries
     turnIsComing()
   }
 
@@ -139,19 +139,19 @@ final class LaneReplication: DeferredWork {
     for (place, others) in followers where others.contains(where: { $0 === feeder }) {
       remove(feeder, fromFollowersOf: place)
     }
-    for place in Array(early.keys) { dropEarlyQuestions(of: feeder, about: place) }
+    for place in Array(early.keys) { dropEarlyQueries(of: feeder, about: place) }
   }
 
   /// Takes a follower's messages about partitions of this lane.
-  func followerSaid(_ words: [FollowerMessage], _ outlet: FollowerOutlet) {
+  func followerSaid(_ messages: [FollowerMessage], _ outlet: FollowerOutlet) {
     guard let feeder = feeders[ObjectIdentifier(outlet)], !isClosed else { return }
-    for word in words where !isOvertaken(feeder, word.place) {
-      switch word.matter {
-      case .asks(let question): asked(question, about: word.place, feeder)
+    for message in messages where !isOvertaken(feeder, message.place) {
+      switch message.content {
+      case .asks(let query): asked(query, about: message.place, feeder)
       case .tells(let epoch, let held, let logStart, let creditBytes):
-        lane.replica(of: word.place)?.followerHolds(feeder.member, epoch, held, from: logStart)
-        feeder.creditGiven(word.place, creditBytes)
-      case .stops: stop(word.place, feeder)
+        lane.replica(of: message.place)?.followerHolds(feeder.member, epoch, held, from: logStart)
+        feeder.creditGiven(message.place, creditBytes)
+      case .stops: stop(message.place, feeder)
       }
     }
     turnIsDue(feeder)
@@ -164,23 +164,23 @@ final class LaneReplication: DeferredWork {
     } ?? false
   }
 
-  private func asked(_ question: DivergenceQuery, about place: TopicPartition, _ feeder: FollowerFeeder) {
+  private func asked(_ query: DivergenceQuery, about place: TopicPartition, _ feeder: FollowerFeeder) {
     stop(place, feeder)
-    feeder.asked(question, about: place)
+    feeder.asked(query, about: place)
     followers[place, default: []].append(feeder)
-    if let partition = lane.replica(of: place) { return partition.followerAsked(question.position) }
+    if let partition = lane.replica(of: place) { return partition.followerAsked(query.position) }
     let refusal = Refusal(.leaderNotAvailable, "partition \(place) is not ready on this broker")
-    refused(place, question.position, refusal, feeder, nil)
+    refused(place, query.position, refusal, feeder, nil)
   }
 
   private func stop(_ place: TopicPartition, _ feeder: FollowerFeeder) {
     feeder.drop(place)
     remove(feeder, fromFollowersOf: place)
-    dropEarlyQuestions(of: feeder, about: place)
+    dropEarlyQueries(of: feeder, about: place)
     ripe.removeAll { $0.place == place && $0.feeder === feeder }
   }
 
-  private func dropEarlyQuestions(of feeder: FollowerFeeder, about place: TopicPartition) {
+  private func dropEarlyQueries(of feeder: FollowerFeeder, about place: TopicPartition) {
     early[place]?.removeAll { $0.feeder === feeder }
     if early[place]?.isEmpty == true { early[place] = nil }
   }
@@ -213,12 +213,12 @@ final class LaneReplication: DeferredWork {
     _ place: TopicPartition, _ position: ReplicaPosition, _ refusal: Refusal, _ feeder: FollowerFeeder,
     _ partition: LocalPartition?
   ) {
-    let question = feeder.question(about: place)
+    let query = feeder.query(about: place)
     feeder.answer(position, .refused(refusal), of: place, partition)
-    guard let question else { return }
+    guard let query else { return }
     switch refusal.reason {
     case .notLeader, .leaderNotAvailable, .unknownLeaderEpoch:
-      early[place, default: []].append(EarlyDivergenceQuery(place: place, feeder: feeder, question: question))
+      early[place, default: []].append(EarlyDivergenceQuery(place: place, feeder: feeder, query: query))
     default: break
     }
   }
@@ -250,7 +250,7 @@ final class LaneReplication: DeferredWork {
   /// Gives the feeders their turns.
   func finishDeferred() {
     isTurnComing = false
-    askEarlyQuestions()
+    replayEarlyQueries()
     for (place, partition) in grown {
       for feeder in followers[place] ?? [] where feeder.grown(partition) && !feeder.isDue {
         feeder.isDue = true
@@ -267,11 +267,11 @@ final class LaneReplication: DeferredWork {
     due.removeFirst(count)
   }
 
-  private func askEarlyQuestions() {
-    let questions = ripe
+  private func replayEarlyQueries() {
+    let queries = ripe
     ripe = []
-    for early in questions where !early.feeder.isOver && !isOvertaken(early.feeder, early.place) {
-      asked(early.question, about: early.place, early.feeder)
+    for early in queries where !early.feeder.isOver && !isOvertaken(early.feeder, early.place) {
+      asked(early.query, about: early.place, early.feeder)
     }
   }
 }

@@ -39,7 +39,7 @@ final class LeaderLink: DeferredWork {
     }
   }
 
-  private static let wordsMax = 5_000
+  private static let messagesMax = 5_000
   private static let pauses = Duration.milliseconds(50)...Duration.seconds(1)
   /// The backoff is reset after a call that lasted this long.
   private static let goodAfter = Duration.seconds(2)
@@ -55,9 +55,9 @@ final class LeaderLink: DeferredWork {
   private var target: (epoch: BrokerEpoch, address: ListenerAddress, channel: Channel)?
   private var pause = pauses.lowerBound
   /// Messages to send after the current event.
-  private var words: [NewswireInternalV1.ReplicaPosition] = []
-  /// For each partition, the index in `words` of its message about what it holds.
-  private var tellings: [TopicPartition: Int] = [:]
+  private var pending: [NewswireInternalV1.ReplicaPosition] = []
+  /// For each partition, the index in `pending` of its message about what it holds.
+  private var reportIndexes: [TopicPartition: Int] = [:]
 
   init(to leader: BrokerID, from lane: BrokerLane, _ settings: ReplicationSettings) {
     self.leader = leader
@@ -87,19 +87,19 @@ final class LeaderLink: DeferredWork {
     // resend this partition's.
     guard follower.askingCredit != credit else { return }
     follower.askingCredit = credit
-    tellings[place] = nil
+    reportIndexes[place] = nil
     say(position.wire(place, creditBytes: Int(credit)))
   }
 
   func tell(_ epoch: LeaderEpoch, _ held: Offset, _ logStart: Offset, for place: TopicPartition) {
     guard case .open = state, let follower = followers[place] else { return }
     let credit = follower.intake.holds(held)
-    if let index = tellings[place] {
-      words[index].heldOffset = held.rawValue
-      words[index].logStartOffset = logStart.rawValue
-      words[index].creditBytes += Int64(credit)
+    if let index = reportIndexes[place] {
+      pending[index].heldOffset = held.rawValue
+      pending[index].logStartOffset = logStart.rawValue
+      pending[index].creditBytes += Int64(credit)
     } else {
-      tellings[place] = words.count
+      reportIndexes[place] = pending.count
       say(
         NewswireInternalV1.ReplicaPosition(
           topicID: follower.topicID, partition: place.partition.rawValue, leaderEpoch: epoch.rawValue,
@@ -112,27 +112,27 @@ final class LeaderLink: DeferredWork {
   /// Stops following for this replica.
   func forget(_ place: TopicPartition) {
     guard followers.removeValue(forKey: place) != nil, case .open = state else { return }
-    tellings[place] = nil
+    reportIndexes[place] = nil
     say(
       NewswireInternalV1.ReplicaPosition(
         topicID: place.topic.bytes, partition: place.partition.rawValue, stop: true))
   }
 
-  private func say(_ word: NewswireInternalV1.ReplicaPosition) {
-    words.append(word)
-    if words.count == 1 { lane.loop.finishLater(self) }
+  private func say(_ position: NewswireInternalV1.ReplicaPosition) {
+    pending.append(position)
+    if pending.count == 1 { lane.loop.finishLater(self) }
   }
 
   /// Sends the messages.
   func finishDeferred() {
     defer {
-      words.empty()
-      tellings.removeAll(keepingCapacity: tellings.capacity <= 64)
+      pending.empty()
+      reportIndexes.removeAll(keepingCapacity: reportIndexes.capacity <= 64)
     }
     guard case .open(let stream, _) = state else { return }
-    let all = words
-    for start in stride(from: 0, to: all.count, by: Self.wordsMax) {
-      let part = all.count <= Self.wordsMax ? all : Array(all[start...].prefix(Self.wordsMax))
+    let all = pending
+    for start in stride(from: 0, to: all.count, by: Self.messagesMax) {
+      let part = all.count <= Self.messagesMax ? all : Array(all[start...].prefix(Self.messagesMax))
       stream.send(NewswireInternalV1.ReplicateRequest(positions: part))
     }
   }
@@ -195,8 +195,8 @@ final class LeaderLink: DeferredWork {
     case .opening(let stream), .open(let stream, _): stream.close()
     }
     state = .closed
-    words = []
-    tellings = [:]
+    pending = []
+    reportIndexes = [:]
   }
 
   /// Called when the leader has accepted the call.

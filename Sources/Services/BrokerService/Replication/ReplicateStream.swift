@@ -19,7 +19,7 @@ final class ReplicateStream: StreamHandler {
   private var outlet: FollowerOutlet?
   private var isOver = false
   /// Empty between messages.
-  private var words: [FollowerMessage] = []
+  private var messages: [FollowerMessage] = []
 
   init(
     _ call: StreamCall<NewswireInternalV1.ReplicateRequest, NewswireInternalV1.ReplicateResponse>, _ lanes: BrokerLanes,
@@ -60,14 +60,14 @@ final class ReplicateStream: StreamHandler {
   }
 
   private func pass(_ positions: [NewswireInternalV1.ReplicaPosition], _ outlet: FollowerOutlet) throws(Refusal) {
-    defer { words.empty() }
-    for position in positions { words.append(try FollowerMessage(position, of: outlet.member)) }
+    defer { messages.empty() }
+    for position in positions { messages.append(try FollowerMessage(position, of: outlet.member)) }
     let lane = lanes.here(call.loop)
     for owner in lanes.all {
       var carrier: InboundCarrier?
-      for word in words where lanes.owner(of: word.place).loop === owner.loop {
+      for message in messages where lanes.owner(of: message.place).loop === owner.loop {
         if carrier == nil { carrier = lane.replicationSpares.forInbound() }
-        carrier?.words.append(word)
+        carrier?.messages.append(message)
       }
       carrier?.carry(to: owner, for: outlet, from: call.loop)
     }

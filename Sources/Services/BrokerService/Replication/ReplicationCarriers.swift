@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// Carries a follower's messages to their partitions' lane. Belongs to the loop that it was last handed to.
 final class InboundCarrier: @unchecked Sendable {
-  var words: [FollowerMessage] = []
+  var messages: [FollowerMessage] = []
   private var goal: (lane: LoopBound<BrokerLane>, outlet: FollowerOutlet)?
 
   func carry(to lane: LoopBound<BrokerLane>, for outlet: FollowerOutlet, from home: EventLoop) {
@@ -14,8 +14,8 @@ final class InboundCarrier: @unchecked Sendable {
   }
 
   private func arrive() {
-    if let (lane, outlet) = goal.take() { lane.value.replication.followerSaid(words, outlet) }
-    words.empty()
+    if let (lane, outlet) = goal.take() { lane.value.replication.followerSaid(messages, outlet) }
+    messages.empty()
   }
 }
 
@@ -39,16 +39,16 @@ final class OutboundCarrier: @unchecked Sendable {
 ///
 /// They do not come back: only their reference count tells that the other loop is done with them. Hence the fences.
 struct ReplicationSpares {
-  private var words = Spares<InboundCarrier>(countMax: 64)
-  private var messages = Spares<OutboundCarrier>(countMax: 64)
+  private var inbound = Spares<InboundCarrier>(countMax: 64)
+  private var outbound = Spares<OutboundCarrier>(countMax: 64)
 
   mutating func forInbound() -> InboundCarrier {
     defer { atomicMemoryFence(ordering: .acquiring) }
-    return words.take(or: InboundCarrier())
+    return inbound.take(or: InboundCarrier())
   }
 
   mutating func forOutbound() -> OutboundCarrier {
     defer { atomicMemoryFence(ordering: .acquiring) }
-    return messages.take(or: OutboundCarrier())
+    return outbound.take(or: OutboundCarrier())
   }
 }

@@ -17,7 +17,7 @@ struct DivergenceQuery: Equatable, Sendable {
 /// A follower's message about one partition.
 struct FollowerMessage: Sendable {
   /// The kind of message.
-  enum Matter: Sendable {
+  enum Content: Sendable {
     /// Asks whether the logs agree.
     case asks(DivergenceQuery)
     /// Reports what it holds in a leader epoch, where its log starts, and how many more bytes it will take.
@@ -29,7 +29,7 @@ struct FollowerMessage: Sendable {
   private static let creditBytesMax: Int64 = 1 << 30
 
   let place: TopicPartition
-  let matter: Matter
+  let content: Content
 
   /// Decodes a message from `member`. Throws if it is invalid.
   init(_ wire: NewswireInternalV1.ReplicaPosition, of member: InSyncSet.Member) throws(Refusal) {
@@ -44,11 +44,11 @@ struct FollowerMessage: Sendable {
     }
     let creditBytes = Int(wire.creditBytes)
     if wire.stop {
-      matter = .stops
+      content = .stops
     } else if wire.asks {
-      matter = .asks(DivergenceQuery(position: ReplicaPosition(wire, of: member), creditBytes: creditBytes))
+      content = .asks(DivergenceQuery(position: ReplicaPosition(wire, of: member), creditBytes: creditBytes))
     } else {
-      matter = .tells(
+      content = .tells(
         LeaderEpoch(wire.leaderEpoch), held: Offset(wire.heldOffset), logStart: Offset(wire.logStartOffset),
         creditBytes: creditBytes)
     }
