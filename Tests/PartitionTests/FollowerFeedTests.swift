@@ -215,6 +215,18 @@ struct FollowerFeedTests {
     #expect(outcome.readPlaces == [1])
   }
 
+  @Test("does not starve those that catch up while the others use all that may be in flight")
+  func notStarved() {
+    var bench = FeedBench()
+    bench.agree(b, end: 1000, credit: 10_000)
+    #expect(bench.run(ends: [b: 1000]).readPlaces == [1, 1, 1, 1])
+    bench.agree(a, end: 1000, credit: 10_000, catchingUp: true)
+    for _ in 0..<3 {
+      #expect(bench.run(ends: [a: 1000, b: 1000]).readPlaces == [0])
+      bench.handle(.creditGiven(a, bytes: 100))
+    }
+  }
+
   @Test("keeps those that catch up to their quota, and wakes when there is more of it")
   func quota() throws {
     var bench = FeedBench(quota: 1000)

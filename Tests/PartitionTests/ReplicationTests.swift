@@ -186,6 +186,40 @@ struct LeaderTests {
     #expect(bench.holds(2, 10).proposed == [[1, 2]])
   }
 
+  /// A leader on its own, whose follower has confirmed each write only after the next for just over two seconds.
+  private func benchWithLateFollower() throws -> Bench {
+    var bench = try bench(isr: [1], ["min.insync.replicas": "1"])
+    for step in 0...20 as ClosedRange<Int64> {
+      bench.instant = bench.instant + .milliseconds(100)
+      _ = try bench.produce(UInt64(step) + 10, [1])
+      #expect(bench.sync().watermarks == [11 + step])
+      #expect(bench.holds(2, 10 + step).proposed == [])
+    }
+    _ = try bench.produce(100, [1])
+    #expect(bench.sync().watermarks == [])
+    return bench
+  }
+
+  @Test("the high watermark waits a moment for a follower that always confirms late, so that it can join")
+  func lateJoiner() throws {
+    var bench = try benchWithLateFollower()
+    #expect(bench.holds(2, 31).proposed == [[1, 2]])
+    #expect(bench.holds(2, 32).acknowledged == [100])
+  }
+
+  @Test("but only for a second, and not again soon")
+  func deadJoiner() throws {
+    var bench = try benchWithLateFollower()
+    bench.instant = bench.instant + .seconds(1)
+    #expect(bench.handle(.timeElapsed).acknowledged == [100])
+    for step in 0..<50 as Range<Int64> {
+      bench.instant = bench.instant + .milliseconds(100)
+      _ = try bench.produce(UInt64(step) + 200, [1])
+      #expect(bench.sync().watermarks == [33 + step])
+      _ = bench.holds(2, 32 + step)
+    }
+  }
+
   @Test("a follower that is always a little behind a growing log stays in sync")
   func movingTarget() throws {
     var bench = try bench(isr: [1, 2], ["min.insync.replicas": "1"])

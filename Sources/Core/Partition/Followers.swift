@@ -96,6 +96,7 @@ extension Partition {
   }
 
   mutating func watchFollowers(_ moment: Moment, into effects: inout [PartitionEffect]) {
+    if case .leader(let leadership) = role, leadership.isAwaitingJoiner { inSyncSetChanged(moment, into: &effects) }
     guard var leadership = takeLeadership() else { return }
     leadership.repeatProposal(at: moment.instant, into: &effects)
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)
@@ -120,6 +121,7 @@ extension Partition {
   /// Advances the high watermark first, then proposes followers that have reached it.
   mutating func inSyncSetChanged(_ moment: Moment, into effects: inout [PartitionEffect]) {
     guard var leadership = takeLeadership() else { return }
+    leadership.awaitJoiner(at: moment.instant)
     leadership.advanceWatermark(log: log, configuration: configuration, into: &effects)
     leadership.answerDeletions(log, configuration, into: &effects)
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)

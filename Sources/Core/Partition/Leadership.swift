@@ -31,6 +31,8 @@ public struct Leadership: Sendable {
     var caughtUpAt: Instant
     /// The log's end at an earlier report. A follower that reaches it was caught up at that time.
     var milestone: (end: Offset, at: Instant)
+    /// Since when it has followed the log's end closely. In the future if it has just been waited for in vain.
+    var closeSince: Instant
 
     func isCaughtUp(with logEnd: Offset, lagMax: Duration, at now: Instant) -> Bool {
       held >= logEnd || now - caughtUpAt <= lagMax
@@ -53,6 +55,9 @@ public struct Leadership: Sendable {
   /// `logStartOffset <= highWatermark <= logEndOffset`. Never moves backwards within a leader epoch.
   public private(set) var highWatermark: Offset
 
+  /// True while the high watermark and deletions wait, so that a follower can join.
+  private(set) var isAwaitingJoiner = false
+
   private let own: InSyncSet.Member
   private let beganAt: Instant
   /// So few that searching is faster than hashing.
@@ -70,6 +75,12 @@ public struct Leadership: Sendable {
   private static let deletionsMax = 100
   /// After a pause of this length, followers are marked as caught up before the log grows.
   private static let growthPause = Duration.milliseconds(100)
+  /// A follower is close to the log's end if it was caught up this recently. It then confirms within half of that.
+  private static let closeLagMax = Duration.seconds(2)
+  /// When the high watermark waits for a follower that has not joined, counted from when it came close.
+  private static let joinWait = Duration.seconds(2) ..< .seconds(3)
+  /// How much later it does so again, if that was in vain.
+  private static let joinBackoff = Duration.seconds(10)
   /// How long to wait for the answer to a proposal before repeating it.
   static let proposalTimeout = Duration.seconds(2)
   /// How long to wait after a refusal before making another proposal.
@@ -168,7 +179,7 @@ public struct Leadership: Sendable {
       index.flatMap { followers[$0].epoch == member.epoch ? followers[$0] : nil }
       ?? Follower(
         broker: member.broker, epoch: member.epoch, held: held, logStart: logStart, caughtUpAt: beganAt,
-        milestone: (logEnd, now))
+        milestone: (logEnd, now), closeSince: now)
     // Within a leader epoch, a process never loses what it holds; a lower value is an older report that arrived late.
     follower.held = max(follower.held, held)
     follower.logStart = max(follower.logStart, logStart)
@@ -179,6 +190,7 @@ public struct Leadership: Sendable {
       follower.caughtUpAt = max(follower.caughtUpAt, follower.milestone.at)
       follower.milestone = (logEnd, now)
     }
+    if now - follower.caughtUpAt > Self.closeLagMax { follower.closeSince = max(follower.closeSince, now) }
     if let index { followers[index] = follower } else { followers.append(follower) }
   }
 
@@ -225,6 +237,25 @@ public struct Leadership: Sendable {
     return min(known.held, held)
   }
 
+  /// Decides whether the high watermark waits for a follower that is not in sync. Under steady writes, it would otherwise
+  /// have moved on by each report of one that confirms later than the others, which could never join.
+  mutating func awaitJoiner(at now: Instant) {
+    let wasAwaiting = exchange(&isAwaitingJoiner, with: false)
+    guard inSync.committed.count < replicas.count, mayPropose(at: now) else { return }
+    for index in followers.indices {
+      let follower = followers[index]
+      guard !inSync.committed.contains(follower.broker),
+        candidates.contains(InSyncSet.Member(broker: follower.broker, epoch: follower.epoch))
+      else { continue }
+      let time = now - follower.closeSince
+      if time >= Self.joinWait.upperBound {
+        followers[index].closeSince = wasAwaiting ? now + Self.joinBackoff : now
+      } else if Self.joinWait.contains(time), now - follower.caughtUpAt <= Self.closeLagMax {
+        isAwaitingJoiner = true
+      }
+    }
+  }
+
   /// Proposes adding followers that hold everything that may have been acknowledged, and no deleted records: records
   /// deleted on all in-sync replicas must not reappear with a new one.
   mutating func growInSyncSet(
@@ -267,7 +298,7 @@ public struct Leadership: Sendable {
       broker == own.broker
         ? own : InSyncSet.Member(broker: broker, epoch: follower(on: broker)?.epoch ?? BrokerEpoch(-1))
     }
-    proposedAt = now
+    (proposedAt, isAwaitingJoiner) = (now, false)
     effects.append(.proposeInSyncSet(inSync.propose(members, leaderEpoch: epoch)))
   }
 
@@ -285,7 +316,8 @@ public struct Leadership: Sendable {
   mutating func advanceWatermark(
     log: LogEnds, configuration: TopicConfiguration, into effects: inout [PartitionEffect]
   ) {
-    let reached = safeEnd(log, configuration).map { max(highWatermark, $0, log.logStartOffset) } ?? highWatermark
+    let safe = safeEnd(log, configuration).map { isAwaitingJoiner ? highWatermark : $0 }
+    let reached = safe.map { max(highWatermark, $0, log.logStartOffset) } ?? highWatermark
     if reached > highWatermark {
       highWatermark = reached
       effects.append(.highWatermarkMoved(reached))
@@ -354,9 +386,9 @@ public struct Leadership: Sendable {
   mutating func answerDeletions(
     _ log: LogEnds, _ configuration: TopicConfiguration, into effects: inout [PartitionEffect]
   ) {
-    guard !deletions.isEmpty, let gone = inSyncMin(log.settledStartOffset, configuration, offset: \.logStart) else {
-      return
-    }
+    // A follower that is about to join must reach the log's start too, which the callers' next deletions would move.
+    guard !deletions.isEmpty, !isAwaitingJoiner else { return }
+    guard let gone = inSyncMin(log.settledStartOffset, configuration, offset: \.logStart) else { return }
     for deletion in deletions where deletion.before <= gone {
       effects.append(.recordsDeleted(deletion.request, logStartOffset: gone))
     }

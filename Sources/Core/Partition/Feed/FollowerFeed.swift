@@ -5,7 +5,7 @@ public import Model
 /// - Partitions take turns. Each may use the credit granted by the follower, overdrawn by at most one batch.
 /// - The bytes in flight (sent, but not yet on the follower's disk) have a common limit.
 /// - Partitions that are catching up come after those in sync, and are limited by a quota and half of the in-flight
-///   limit. The quota does not count what only makes up for the log's growth since the logs agreed. So a follower gains
+///   limit. A quarter is theirs however busy the others are. The quota does not count what only makes up for the log's growth since the logs agreed. So a follower gains
 ///   on its leader at the quota's rate, however fast the log grows.
 /// - A new high watermark goes out with the next batches. If there are none, it is sent on its own after a pause, once
 ///   the follower holds everything sent before. So it costs no extra message while batches flow, and messages to a
@@ -74,6 +74,8 @@ public struct FollowerFeed: Sendable {
   /// The earliest time for it.
   private var nextRoundMin = Instant(.min)
   private var inFlight = 0
+  /// The part of it that is for partitions that are catching up.
+  private var catchUpInFlight = 0
   private var lastTurn: UInt64 = 0
 
   /// Creates an empty feed.
@@ -112,8 +114,7 @@ public struct FollowerFeed: Sendable {
     guard var entry = entries[place], bytes > 0 else { return }
     // Bytes still being read have not been sent, so the follower cannot have returned them as credit.
     let taken = min(bytes, entry.inFlight - (entry.reading ?? 0))
-    entry.inFlight -= taken
-    inFlight -= taken
+    count(-taken, in: &entry)
     let (credit, overflow) = entry.credit.addingReportingOverflow(bytes)
     entry.credit = overflow ? .max / 2 : credit
     store(entry, for: place)
@@ -122,14 +123,24 @@ public struct FollowerFeed: Sendable {
   private mutating func grown(_ place: TopicPartition, _ news: FeedNews) {
     guard var entry = entries[place] else { return }
     entry.grownBy += max(0, news.writtenEndOffset - entry.news.writtenEndOffset)
-    if entry.news.isCatchingUp != news.isCatchingUp { entry.queue = nil }
+    if entry.news.isCatchingUp != news.isCatchingUp {
+      entry.queue = nil
+      catchUpInFlight += news.isCatchingUp ? entry.inFlight : -entry.inFlight
+    }
     entry.news = news
     store(entry, for: place)
   }
 
   private mutating func drop(_ place: TopicPartition) {
-    guard let entry = entries.removeValue(forKey: place) else { return }
-    inFlight -= entry.inFlight
+    guard var entry = entries.removeValue(forKey: place) else { return }
+    count(-entry.inFlight, in: &entry)
+  }
+
+  /// Adds to the bytes in flight, or subtracts if negative.
+  private mutating func count(_ bytes: Int, in entry: inout Entry) {
+    entry.inFlight += bytes
+    inFlight += bytes
+    if entry.news.isCatchingUp { catchUpInFlight += bytes }
   }
 
   private mutating func sent(
@@ -138,8 +149,7 @@ public struct FollowerFeed: Sendable {
     guard var entry = entries[read.place], entry.turn == read.turn, let reserved = entry.reading.take() else { return }
     let spared = entry.spare(records: nextOffset - read.from, bytes: bytes)
     if entry.news.isCatchingUp { quota.giveBack(reserved - bytes + spared) }
-    entry.inFlight += bytes - reserved
-    inFlight += bytes - reserved
+    count(bytes - reserved, in: &entry)
     entry.credit -= bytes
     if bytes > 0 {
       entry.position = max(entry.position, nextOffset)
@@ -173,7 +183,7 @@ public struct FollowerFeed: Sendable {
     while inFlight < limits.inFlightBytesMax, let place = live.popFirst() {
       read(place, .live, into: &effects)
     }
-    while inFlight < limits.inFlightBytesMax / 2, !catchUp.isEmpty {
+    while inFlight < limits.inFlightBytesMax / 2 || catchUpInFlight < limits.inFlightBytesMax / 4, !catchUp.isEmpty {
       guard quota.isOpen(at: now) else {
         effects.append(.wake(at: quota.opensAt))
         break
@@ -195,8 +205,7 @@ public struct FollowerFeed: Sendable {
     guard entry.canRead else { return 0 }
     let bytes = min(limits.readBytesMax, entry.credit)
     entry.reading = bytes
-    entry.inFlight += bytes
-    inFlight += bytes
+    count(bytes, in: &entry)
     effects.append(.read(FeedRead(place: place, turn: entry.turn, from: entry.position, bytesMax: bytes)))
     return bytes
   }
