@@ -41,6 +41,16 @@ struct RemovalTests {
     try host.perform(isIncluded ? first + 1 : first)
   }
 
+  @Test(
+    "a segment is closed in time for retention",
+    arguments: [
+      ("delete", "1000", 60), ("delete", "3600000", 3600), ("delete", "-1", 604_800), ("compact", "1000", 604_800),
+    ])
+  func rollsForRetention(policy: String, retention: String, seconds: Int) throws {
+    let topic = try TopicConfiguration(overrides: ["cleanup.policy": policy, "retention.ms": retention])
+    #expect(LogConfiguration(topic).segmentAgeMax == .seconds(seconds))
+  }
+
   @Test("they go with the next manifest that the disk takes, whatever that is written for")
   func withNextManifest() throws {
     try putOffRemoval()

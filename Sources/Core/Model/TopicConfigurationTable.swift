@@ -122,7 +122,8 @@ extension TopicConfigurationKey {
     case .segmentAge:
       Entry(
         kind: .integer(1...Int64.max), unit: "milliseconds", defaultValue: "604800000",
-        meaning: "the age at which the log starts a new segment file, by the broker's clock")
+        meaning: "the age at which the log starts a new segment file; at most retention.ms, or a minute if that is less"
+      )
     }
   }
 }

@@ -64,10 +64,12 @@ extension SegmentedLog {
 extension LogConfiguration {
   /// Derives the log configuration from a topic's. Logs that are only compacted have no retention limits.
   public init(_ topic: TopicConfiguration) {
+    let retention = topic.cleanupPolicy.deletes ? topic.retention : nil
+    // A segment expires with its newest record, so a trickle of writes would keep all others until it is closed.
+    let ageMax = retention.map { min(topic.segmentAgeMax, max($0, .seconds(60))) } ?? topic.segmentAgeMax
     self.init(
-      segmentBytesMax: topic.segmentBytesMax, segmentAgeMax: topic.segmentAgeMax,
-      indexIntervalBytes: topic.indexIntervalBytes,
-      retentionAge: topic.cleanupPolicy.deletes ? topic.retention : nil,
+      segmentBytesMax: topic.segmentBytesMax, segmentAgeMax: ageMax, indexIntervalBytes: topic.indexIntervalBytes,
+      retentionAge: retention,
       retentionBytes: topic.cleanupPolicy.deletes ? topic.retentionBytes.map { Int(clamping: $0) } : nil,
       compaction: topic.cleanupPolicy.compacts ? CompactionRules(topic) : nil)
   }
