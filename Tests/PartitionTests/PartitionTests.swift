@@ -245,7 +245,7 @@ struct PartitionTests {
         Issue.record("offset \(outside) is readable")
       } catch {
         #expect(error.reason == .offsetOutOfRange)
-        #expect(error.metadata == ["log_start_offset": "2", "log_end_offset": "6"])
+        #expect(error.metadata == ["offset": "\(outside)", "log_start_offset": "2", "log_end_offset": "6"])
       }
     }
   }

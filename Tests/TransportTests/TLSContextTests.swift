@@ -225,6 +225,23 @@ struct TLSContextTests {
     }
   }
 
+  @Test("a client takes renewed files by itself once its certificate is about to expire")
+  func expiring() throws {
+    let files = try Files()
+    func issue(validFor seconds: Int) throws {
+      let issued = try files.nodes.issue("broker 1", names: "DNS:localhost", validFor: seconds)
+      files.folder.write("broker.pem", issued.certificate)
+      files.folder.write("broker.key", issued.key)
+    }
+    try issue(validFor: 60)
+    let context = try TLSContext(.client, files.server)
+    for seconds in [3600, 7200] {
+      try issue(validFor: seconds)
+      context.reloadIfExpiring()
+      #expect((Duration.seconds(3000) ... .seconds(3600)).contains(try #require(context.validityLeft)))
+    }
+  }
+
   @Test("a context reloads its files, and keeps the old ones if the new ones are wrong")
   func reload() throws {
     let files = try Files()

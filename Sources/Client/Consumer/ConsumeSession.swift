@@ -14,6 +14,8 @@ final class ConsumeSession {
   private static let replicaAvoidance = Duration.seconds(30)
   /// How long to wait before reading a partition again that a broker does not know.
   private static let missingPause = Duration.seconds(1)
+  /// For how long, if only the metadata says that it exists. A leader that is cut off has been replaced by then.
+  private static let missingMax = Duration.seconds(30)
   /// How long to wait before planning, because thousands of partitions may fail or end together.
   private static let planDelay = Duration.milliseconds(1)
 
@@ -203,7 +205,7 @@ final class ConsumeSession {
       case .wake(let at): wake(at)
       case .failed(let partition, let error):
         let isListed =
-          link.cache.has(partition) && plan.timeUnknown(partition, at: loop.now) < link.configuration.requestTimeout
+          link.cache.has(partition) && plan.timeUnknown(partition, at: loop.now) < Self.missingMax
         guard error.suggestsStaleMetadata, outlivesTopics || isListed else {
           queue.finish(error)
           continue

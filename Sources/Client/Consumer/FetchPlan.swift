@@ -313,7 +313,7 @@ struct FetchPlan {
     } else if error.reason == .offsetOutOfRange, resetPolicy != .fail {
       // A reader that fell behind deleted records continues at the first one left. One beyond the end has missed
       // nothing.
-      let isLate = entries[partition]!.position.isBefore(error.metadata["log_start_offset"].flatMap { Int64($0) })
+      let isLate = entries[partition]!.position.isBeforeLog(by: error)
       entries[partition]!.position = resetPolicy == .earliest || isLate ? .beginning : .end
       entries[partition]!.leaderEpoch = nil
       entries[partition]!.reading = .waits(until: now + delay)
@@ -331,8 +331,10 @@ struct FetchPlan {
 }
 
 extension StartPosition {
-  /// True if this out-of-range position is before the log's start. For `.end`, deletion must have overtaken it.
-  fileprivate func isBefore(_ logStart: Int64?) -> Bool {
-    if case .offset(let offset) = self, let logStart { offset < logStart } else { self == .end }
+  /// True if the refusal says that it lies before the log's first record. For an end, only the broker knows the offset.
+  fileprivate func isBeforeLog(by error: NewswireError) -> Bool {
+    let offset = if case .offset(let offset) = self { offset } else { error.metadata["offset"].flatMap { Int64($0) } }
+    guard let offset, let logStart = error.metadata["log_start_offset"].flatMap({ Int64($0) }) else { return false }
+    return offset < logStart
   }
 }

@@ -43,7 +43,9 @@ extension Partition {
       throw Refusal(
         .offsetOutOfRange,
         "offset \(offset) is not in \(name), which has offsets \(log.logStartOffset) to \(bounds.limit)",
-        metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(bounds.limit)"])
+        metadata: [
+          "offset": "\(offset)", "log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(bounds.limit)",
+        ])
     }
     return bounds
   }

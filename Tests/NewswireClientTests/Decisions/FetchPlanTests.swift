@@ -160,13 +160,14 @@ struct FetchPlanTests {
     #expect(plan.plan(now: .ms(100)) { _ in 1 } == [.open(2, leader: 1, [start(a, position)])])
   }
 
-  @Test("a start at the end that deletion has overtaken skips nothing that is left")
-  mutating func overtakenEnd() {
+  @Test("a start at the end that deletion has overtaken skips nothing that is left", arguments: [3, 30])
+  mutating func overtakenEnd(offset: Int) {
     var plan = FetchPlan(resetPolicy: .latest)
     plan.assign([start(a, .end)])
     _ = plan.plan(now: .ms(0)) { _ in 1 }
-    plan.streamEnded(1, error: error(.offsetOutOfRange), now: .ms(0), using: &random)
-    #expect(plan.plan(now: .ms(100)) { _ in 1 } == [.open(2, leader: 1, [start(a)])])
+    let refusal = NewswireError(.offsetOutOfRange, "", metadata: ["offset": "\(offset)", "log_start_offset": "5"])
+    plan.streamEnded(1, error: refusal, now: .ms(0), using: &random)
+    #expect(plan.plan(now: .ms(100)) { _ in 1 } == [.open(2, leader: 1, [start(a, offset < 5 ? .beginning : .end)])])
   }
 
   @Test("a broker that has not heard of the topic yet is asked again; after a while it is believed")

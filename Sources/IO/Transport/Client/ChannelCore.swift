@@ -217,8 +217,7 @@ final class ChannelCore {
   }
 
   private func handshake(_ socket: TCPSocket, _ address: (host: String, port: Int)) {
-    // A program may run for longer than its certificate, whose files have been renewed meanwhile.
-    if let left = tls?.validityLeft, left < .seconds(3600) { try? tls?.reload() }
+    tls?.reloadIfExpiring()
     do {
       let session = try tls?.makeSession(serverName: options.serverNameOverride ?? address.host)
       let connection = try HTTP2Connection(

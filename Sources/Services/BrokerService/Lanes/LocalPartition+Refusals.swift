@@ -29,7 +29,7 @@ extension LocalPartition {
     let end = max(log.logStartOffset, state.visible?.end ?? .zero)
     return Refusal(
       .offsetOutOfRange, "offset \(offset) is no longer in \(state.name)",
-      metadata: ["log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(end)"])
+      metadata: ["offset": "\(offset)", "log_start_offset": "\(log.logStartOffset)", "log_end_offset": "\(end)"])
   }
 
   func anotherMayLead(_ offset: Offset) -> Refusal {

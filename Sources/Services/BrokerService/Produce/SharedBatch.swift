@@ -46,7 +46,9 @@ final class SharedBatch {
 
   /// Returns true if a request for the same partition is to be added next.
   func admit(_ request: SmallRequest, from other: SharedOrigin?, _ calls: BrokerCalls) -> Bool {
-    guard request.goes(with: first), calls === self.calls, records.hasRoom(for: request) else { return false }
+    guard waitingNumber != nil, request.goes(with: first), calls === self.calls, records.hasRoom(for: request) else {
+      return false
+    }
     guard let other else { return origin == nil }
     return origin?.add(other, at: lane.loop.now) == true
   }
