@@ -200,11 +200,14 @@ struct LeaderTests {
     return bench
   }
 
-  @Test("the high watermark waits a moment for a follower that always confirms late, so that it can join")
-  func lateJoiner() throws {
+  @Test(
+    "the high watermark waits a moment for a follower that always confirms late, so that it can join",
+    arguments: [[31, 32], [32]])
+  func lateJoiner(reports: [Int64]) throws {
     var bench = try benchWithLateFollower()
-    #expect(bench.holds(2, 31).proposed == [[1, 2]])
-    #expect(bench.holds(2, 32).acknowledged == [100])
+    let effects = reports.flatMap { bench.holds(2, $0) }
+    #expect(effects.proposed == [[1, 2]])
+    #expect(effects.acknowledged == [100])
   }
 
   @Test("but only for a second, and not again soon")

@@ -44,7 +44,7 @@ struct RemovalTests {
   @Test(
     "a segment is closed in time for retention",
     arguments: [
-      ("delete", "1000", 60), ("delete", "3600000", 3600), ("delete", "-1", 604_800), ("compact", "1000", 604_800),
+      ("delete", "1000", 600), ("delete", "3600000", 3600), ("delete", "-1", 604_800), ("compact", "1000", 604_800),
     ])
   func rollsForRetention(policy: String, retention: String, seconds: Int) throws {
     let topic = try TopicConfiguration(overrides: ["cleanup.policy": policy, "retention.ms": retention])

@@ -122,7 +122,8 @@ extension TopicConfigurationKey {
     case .segmentAge:
       Entry(
         kind: .integer(1...Int64.max), unit: "milliseconds", defaultValue: "604800000",
-        meaning: "the age at which the log starts a new segment file; at most retention.ms, or a minute if that is less"
+        meaning:
+          "the age at which the log starts a new segment file; retention.ms can shorten it, to no less than 10 min"
       )
     }
   }

@@ -124,7 +124,11 @@ extension Partition {
     leadership.awaitJoiner(at: moment.instant)
     leadership.advanceWatermark(log: log, configuration: configuration, into: &effects)
     leadership.answerDeletions(log, configuration, into: &effects)
+    let wasAwaiting = leadership.isAwaitingJoiner
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)
+    let hasJoined = wasAwaiting && !leadership.isAwaitingJoiner
     role = .leader(leadership)
+    // What has waited for it must not wait for the coordinator too.
+    if hasJoined { inSyncSetChanged(moment, into: &effects) }
   }
 }

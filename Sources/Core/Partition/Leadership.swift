@@ -249,11 +249,13 @@ public struct Leadership: Sendable {
       else { continue }
       let time = now - follower.closeSince
       if time >= Self.joinWait.upperBound {
-        followers[index].closeSince = wasAwaiting ? now + Self.joinBackoff : now
+        followers[index].closeSince = now
       } else if Self.joinWait.contains(time), now - follower.caughtUpAt <= Self.closeLagMax {
         isAwaitingJoiner = true
       }
     }
+    guard wasAwaiting, !isAwaitingJoiner else { return }
+    for index in followers.indices { followers[index].closeSince = now + Self.joinBackoff }
   }
 
   /// Proposes adding followers that hold everything that may have been acknowledged, and no deleted records: records

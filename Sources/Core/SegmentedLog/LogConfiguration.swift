@@ -66,7 +66,7 @@ extension LogConfiguration {
   public init(_ topic: TopicConfiguration) {
     let retention = topic.cleanupPolicy.deletes ? topic.retention : nil
     // A segment expires with its newest record, so a trickle of writes would keep all others until it is closed.
-    let ageMax = retention.map { min(topic.segmentAgeMax, max($0, .seconds(60))) } ?? topic.segmentAgeMax
+    let ageMax = retention.map { min(topic.segmentAgeMax, max($0, .seconds(600))) } ?? topic.segmentAgeMax
     self.init(
       segmentBytesMax: topic.segmentBytesMax, segmentAgeMax: ageMax, indexIntervalBytes: topic.indexIntervalBytes,
       retentionAge: retention,
