@@ -1,7 +1,8 @@
 import Glibc
 import Model
-import Runtime
 import Testing
+
+@testable import Runtime
 
 /// Echoes every byte.
 private final class Echo: TCPSocketDelegate {
@@ -98,6 +99,46 @@ struct TCPTests {
     try await withEchoServer(loops: 1) { group, port in
       let socket = try await connect(group.loops[0], host: "localhost", port: port)
       #expect(try await socket.run { $0.remoteAddress } == "127.0.0.1:\(port)")
+    }
+  }
+
+  /// Makes `host` stand for these addresses, as a late lookup does.
+  private func name(_ host: String, _ addresses: [(host: String, port: Int)]) throws {
+    let all = try addresses.map { try SocketAddress(host: $0.host, port: $0.port).withSockaddr(storage) }
+    LateLookups.shared.keep(all, of: "\(host):1")
+  }
+
+  @Test("an address that does not answer leaves time for the next")
+  func silentAddress() async throws {
+    // A listener whose backlog is full ignores further attempts.
+    let (listener, filler) = (
+      socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0), socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+    )
+    defer { for descriptor in [listener, filler] { close(descriptor) } }
+    var (bound, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
+    try #require(listen(listener, 0) == 0)
+    withUnsafeMutablePointer(to: &bound) {
+      $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+        #expect(getsockname(listener, $0, &size) == 0)
+        #expect(Glibc.connect(filler, $0, size) == 0)
+      }
+    }
+    let silent = Int(bound.sin_port.bigEndian)
+    try await withEchoServer(loops: 1) { group, port in
+      try name("two.invalid", [("127.0.0.1", silent), ("127.0.0.1", port)])
+      let socket = try await connect(group.loops[0], host: "two.invalid", port: 1)
+      #expect(try await socket.run { $0.remoteAddress } == "127.0.0.1:\(port)")
+    }
+  }
+
+  @Test("an address without a route does not hide that another has refused")
+  func refusedBeforeUnreachable() async throws {
+    try await withEchoServer(loops: 1) { group, _ in
+      try name("gone.invalid", [("127.0.0.1", 1), ("255.255.255.255", 1)])
+      let error = await #expect(throws: RuntimeError.self) {
+        try await connect(group.loops[0], host: "gone.invalid", port: 1)
+      }
+      #expect(error?.code == -ECONNREFUSED)
     }
   }
 

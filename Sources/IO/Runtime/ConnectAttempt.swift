@@ -2,6 +2,7 @@ internal import CShims
 internal import CUV
 internal import Glibc
 internal import Model
+internal import Synchronization
 
 /// An outgoing connection attempt: resolves the name, then tries its addresses in order. Belongs to its loop's thread.
 ///
@@ -11,9 +12,14 @@ public final class ConnectAttempt {
   private let target: String
   private var completion: ((Result<TCPSocket, RuntimeError>) -> Void)?
   private var timer: LoopTimer?
+  private var deadline = Instant(0)
+  private var hasTimedOut = false
+  /// Ends the time of the current address, if there are more.
+  private var addressTimer: LoopTimer?
   private var candidates: [sockaddr_storage] = []
   private var socket: TCPSocket?
-  private var lastError: RuntimeError?
+  /// The first error that says something about the peer, or else the last.
+  private var error: RuntimeError?
 
   fileprivate init(
     loop: EventLoop, target: String, completion: @escaping (Result<TCPSocket, RuntimeError>) -> Void
@@ -30,8 +36,10 @@ public final class ConnectAttempt {
   }
 
   fileprivate func start(host: String, port: Int, timeout: Duration) {
+    deadline = loop.now + timeout
     timer = loop.schedule(after: timeout) { [weak self] in
       guard let self else { return }
+      self.hasTimedOut = true
       self.end(
         .failure(
           RuntimeError(
@@ -40,6 +48,9 @@ public final class ConnectAttempt {
     }
     if let address = try? SocketAddress(host: host, port: port) {
       candidates = [address.withSockaddr { pointer, size in storage(of: pointer, size: size) }]
+      tryNext()
+    } else if let known = LateLookups.shared.addresses(of: target) {
+      candidates = known
       tryNext()
     } else {
       resolve(host, port)
@@ -68,13 +79,13 @@ public final class ConnectAttempt {
   }
 
   private func resolved(_ status: Int32, _ list: UnsafeMutablePointer<addrinfo>?) {
-    guard completion != nil else { return }
     if status < 0 { return end(.failure(RuntimeError(code: status, operation: "look up \(target)"))) }
     var entry = list
     while let info = entry?.pointee {
       if let address = info.ai_addr { candidates.append(storage(of: address, size: Int(info.ai_addrlen))) }
       entry = info.ai_next
     }
+    if hasTimedOut { LateLookups.shared.keep(candidates, of: target) }
     tryNext()
   }
 
@@ -87,13 +98,17 @@ public final class ConnectAttempt {
     guard !candidates.isEmpty else {
       let fallback = RuntimeError(
         code: UV_EAI_NONAME.rawValue, operation: "connect to \(target)", message: "the name has no address")
-      return end(.failure(lastError ?? fallback))
+      return end(.failure(error ?? fallback))
     }
     var address = candidates.removeFirst()
     let socket = TCPSocket(loop: loop)
     self.socket = socket
     let opened = socket.adopt(newswire_tcp_socket(&address, 0))
     guard opened >= 0 else { return connected(opened) }
+    if !candidates.isEmpty {
+      // Closing ends the request as cancelled.
+      addressTimer = loop.schedule(after: (deadline - loop.now) / (candidates.count + 1)) { socket.close() }
+    }
     let request = UnsafeMutablePointer<uv_connect_t>.allocate(capacity: 1)
     request.pointee.data = Unmanaged.passRetained(self).toOpaque()
     let result = withUnsafePointer(to: &address) { pointer in
@@ -114,8 +129,12 @@ public final class ConnectAttempt {
 
   private func connected(_ status: Int32) {
     guard completion != nil, let socket else { return }
+    addressTimer.take()?.cancel()
     if status < 0 {
-      lastError = RuntimeError(code: status, operation: "connect to \(target)")
+      if error.map({ [-ENETUNREACH, -EADDRNOTAVAIL, -EAFNOSUPPORT].contains($0.code) }) ?? true {
+        let code = status == UV_ECANCELED.rawValue ? UV_ETIMEDOUT.rawValue : status
+        error = RuntimeError(code: code, operation: "connect to \(target)")
+      }
       self.socket = nil
       socket.close()
       return tryNext()
@@ -135,12 +154,34 @@ public final class ConnectAttempt {
   private func finish() {
     timer?.cancel()
     timer = nil
+    addressTimer.take()?.cancel()
     socket?.close()
     socket = nil
   }
 }
 
-private func storage(of address: UnsafePointer<sockaddr>, size: Int) -> sockaddr_storage {
+/// The addresses of names whose lookup has outlasted its attempt, for the next ones. If the first name server is down, every
+/// lookup takes seconds.
+final class LateLookups: Sendable {
+  static let shared = LateLookups()
+  private static let lifetime = Duration.seconds(30)
+
+  private let kept = Mutex<[String: (addresses: [sockaddr_storage], until: Instant)]>([:])
+
+  func keep(_ addresses: [sockaddr_storage], of target: String) {
+    let now = monotonicNow()
+    kept.withLock { kept in
+      kept = kept.filter { $0.value.until > now }
+      kept[target] = (addresses, now + Self.lifetime)
+    }
+  }
+
+  func addresses(of target: String) -> [sockaddr_storage]? {
+    kept.withLock { $0[target] }.flatMap { $0.until > monotonicNow() ? $0.addresses : nil }
+  }
+}
+
+func storage(of address: UnsafePointer<sockaddr>, size: Int) -> sockaddr_storage {
   var storage = sockaddr_storage()
   withUnsafeMutableBytes(of: &storage) { bytes in
     bytes.copyMemory(from: UnsafeRawBufferPointer(start: address, count: min(size, bytes.count)))
