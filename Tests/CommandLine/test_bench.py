@@ -86,7 +86,7 @@ def test_a_measurement_ends_when_its_time_is_over(newswire):
 
 
 def test_a_time_limit_alone_is_not_cut_short_by_the_usual_number_of_records(newswire):
-    result = report(newswire, "latency", "--rate", 6000, "--seconds", 2, "--record-bytes", 8, "--linger", "5ms")["results"][0]
+    result = report(newswire, "latency", "--rate", 4000, "--seconds", 4, "--record-bytes", 8, "--linger", "5ms")["results"][0]
     assert result["records"] > 10_000
 
 

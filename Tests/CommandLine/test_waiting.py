@@ -22,7 +22,7 @@ def hung(cluster):
 
 def test_a_writer_gives_up_after_its_timeout(topic, newswire, hung):
     status, _, complaint = newswire("produce", topic, "--timeout", "1s", stdin="a\n", seconds=40)
-    assert status == 1, complaint
+    assert status == 1 and "cannot reach" not in complaint, complaint
 
 
 def test_who_waits_is_told_why_and_may_give_up(cluster, topic, begin, newswire, hung, tmp_path):

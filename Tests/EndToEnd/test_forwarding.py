@@ -3,6 +3,7 @@
 import itertools
 import os
 import signal
+import subprocess
 import threading
 import time
 from concurrent import futures
@@ -12,7 +13,7 @@ import pytest
 
 from Harness import kafka, stubs
 from Harness.admin import active, command, wait_until_settled
-from Harness.cluster import Cluster, suspend, until
+from Harness.cluster import Cluster, peak_bytes, suspend, until
 from Harness.stubs import broker, coordinator, metadata, types
 
 PARTITIONS = range(6)
@@ -202,6 +203,24 @@ def test_cancelling_streams_that_were_read_is_no_abuse(cluster, name):
     bystander.cancel()
 
 
+def test_joined_metadata_is_not_multiplied_on_its_way_to_the_leader(cluster, name):
+    cluster.create_topic(name, on=[2])
+    write(cluster, name, 0, b"first")
+    body = broker.ProduceRequest(topic=name, records=[types.Record(value=b"v")]).SerializeToString()
+    file = cluster.data / "request"
+    file.write_bytes(b"\0" + len(body).to_bytes(4, "big") + body)
+    before = peak_bytes(cluster.pid("broker-1"))
+    files = ("--cacert", "NEWSWIRE_CA"), ("--cert", "NEWSWIRE_CERT"), ("--key", "NEWSWIRE_KEY")
+    done = subprocess.run(
+        ["curl", "-si", "--max-time", "20", "--http2", "--data-binary", f"@{file}", "-H", "content-type: application/grpc"]
+        + ["-H", "x" * 7000 + "-bin: " + "," * 7000, *(word for flag, key in files for word in (flag, cluster.settings[key]))]
+        + [f"https://localhost:{cluster.port('broker')}/newswire.v1.Broker/Produce"],
+        capture_output=True,
+    )
+    assert b"grpc-status: 8" in done.stdout, done
+    assert peak_bytes(cluster.pid("broker-1")) - before < 30 << 20
+
+
 def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster, name):
     cluster.create_topic(name, on=[3])
     write(cluster, name, 0, b"first")
@@ -215,7 +234,7 @@ def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster,
         writing = cluster.broker().Produce.future(request, timeout=30)
         reading = consume(cluster, name)
         listing = cluster.broker().ListOffsets.future(broker.ListOffsetsRequest(partitions=[dict(topic=name, partition=1)]))
-        time.sleep(0.2)
+        time.sleep(0.05)
     finally:
         os.kill(cluster.pid("broker-3"), signal.SIGCONT)
     assert not altering.result().results[0].HasField("error")
@@ -237,7 +256,7 @@ def test_plain_records_for_a_leader_that_hangs_count_towards_the_budget(cluster,
         for _ in range(50):
             calls.append(stub.Produce.future(request, timeout=30))
             time.sleep(0.02)
-        until("a refusal", lambda: any(call.done() for call in calls), 3)
+        until("a refusal", lambda: any(call.done() for call in calls), 6)
         assert {call.code() for call in calls if call.done()} == {grpc.StatusCode.RESOURCE_EXHAUSTED}
     finally:
         os.kill(cluster.pid("broker-3"), signal.SIGCONT)

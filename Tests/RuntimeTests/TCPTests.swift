@@ -37,10 +37,12 @@ private final class Dawdling: TCPSocketDelegate, Sendable {
   func closed(_ error: RuntimeError?) {}
 }
 
-private func connect(_ loop: EventLoop, host: String = "127.0.0.1", port: Int) async throws -> LoopBound<TCPSocket> {
+private func connect(_ loop: EventLoop, host: String = "127.0.0.1", port: Int, timeout: Duration = .seconds(30))
+  async throws -> LoopBound<TCPSocket>
+{
   try await withCheckedThrowingContinuation { continuation in
     loop.execute {
-      loop.connect(to: host, port: port, timeout: .seconds(30)) { result in
+      loop.connect(to: host, port: port, timeout: timeout) { result in
         continuation.resume(with: result.map { LoopBound($0, on: loop) })
       }
     }
@@ -108,6 +110,16 @@ struct TCPTests {
     LateLookups.shared.keep(all, of: "\(host):1")
   }
 
+  @Test("a lookup that outlasts its attempt serves the next one", .timeLimit(.minutes(1)))
+  func lateLookup() async throws {
+    try await withEchoServer(loops: 1) { group, port in
+      let loop = group.loops[0]
+      // Only the resolver understands this short form.
+      try await onLoop(loop) { loop.connect(to: "127.1", port: port, timeout: .zero) { _ in }.cancel() }
+      while LateLookups.shared.take("127.1:\(port)") == nil { try await Task.sleep(for: .milliseconds(10)) }
+    }
+  }
+
   @Test("an address that does not answer leaves time for the next")
   func silentAddress() async throws {
     // A listener whose backlog is full ignores further attempts.
@@ -126,7 +138,7 @@ struct TCPTests {
     let silent = Int(bound.sin_port.bigEndian)
     try await withEchoServer(loops: 1) { group, port in
       try name("two.invalid", [("127.0.0.1", silent), ("127.0.0.1", port)])
-      let socket = try await connect(group.loops[0], host: "two.invalid", port: 1)
+      let socket = try await connect(group.loops[0], host: "two.invalid", port: 1, timeout: .seconds(10))
       #expect(try await socket.run { $0.remoteAddress } == "127.0.0.1:\(port)")
     }
   }

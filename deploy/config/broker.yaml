@@ -41,7 +41,7 @@ retention:
 
 producers:
   # How long a partition remembers a producer that writes nothing to it. After that, the producer's retries may be
-  # written twice. Checked every retention.check-interval.
+  # written twice. Checked every retention.check-interval, or every 5m.
   # expire-after: 1d
 
 compaction:

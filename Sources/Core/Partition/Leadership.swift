@@ -31,7 +31,7 @@ public struct Leadership: Sendable {
     var caughtUpAt: Instant
     /// The log's end at an earlier report. A follower that reaches it was caught up at that time.
     var milestone: (end: Offset, at: Instant)
-    /// Since when it has followed the log's end closely. In the future if it has just been waited for in vain.
+    /// Since when it has followed the log's end closely. In the future just after a wait for a joiner.
     var closeSince: Instant
 
     func isCaughtUp(with logEnd: Offset, lagMax: Duration, at now: Instant) -> Bool {
@@ -79,7 +79,7 @@ public struct Leadership: Sendable {
   private static let closeLagMax = Duration.seconds(2)
   /// When the high watermark waits for a follower that has not joined, counted from when it came close.
   private static let joinWait = Duration.seconds(2) ..< .seconds(3)
-  /// How much later it does so again, if that was in vain.
+  /// How long no follower is waited for after a wait in vain.
   private static let joinBackoff = Duration.seconds(10)
   /// How long to wait for the answer to a proposal before repeating it.
   static let proposalTimeout = Duration.seconds(2)
@@ -237,8 +237,8 @@ public struct Leadership: Sendable {
     return min(known.held, held)
   }
 
-  /// Decides whether the high watermark waits for a follower that is not in sync. Under steady writes, it would otherwise
-  /// have moved on by each report of one that confirms later than the others, which could never join.
+  /// Decides whether the high watermark waits for a follower that is not in sync. Under steady writes, it would
+  /// otherwise have moved on by each report of one that confirms later than the others, which could never join.
   mutating func awaitJoiner(at now: Instant) {
     let wasAwaiting = exchange(&isAwaitingJoiner, with: false)
     guard inSync.committed.count < replicas.count, mayPropose(at: now) else { return }
@@ -335,8 +335,8 @@ public struct Leadership: Sendable {
     inSyncMin(configuration.flush == .os ? log.writtenEndOffset : log.syncedEndOffset, configuration) { $0.held }
   }
 
-  /// The smallest of `ownOffset` and each follower's `offset` in the maximal in-sync set; nil if the committed set has too
-  /// few members or a member's position is unknown.
+  /// The smallest of `ownOffset` and each follower's `offset` in the maximal in-sync set; nil if the committed set has
+  /// too few members or a member's position is unknown.
   private func inSyncMin(_ ownOffset: Offset, _ configuration: TopicConfiguration, offset: (Follower) -> Offset)
     -> Offset?
   {

@@ -4,8 +4,8 @@ internal import RecordBatch
 /// The file with a log's newest leader epochs. Every batch on disk agrees with it, because it is durable before the first
 /// batch of an epoch is written.
 ///
-/// Replicas are compared by their epochs, which a batch's checksum does not cover. Without this file, a flipped bit after the
-/// checkpoint could make a batch that was never replicated pass for the one that has replaced it.
+/// Replicas are compared by their epochs, which a batch's checksum does not cover. Without this file, a flipped bit
+/// after the checkpoint could make a batch that was never replicated pass for the one that has replaced it.
 ///
 /// Only its first sector counts. That is overwritten in place, which is much cheaper than a checkpoint when thousands of
 /// logs change leaders. The body, stored twice: count u32, for each entry epoch i32 and start offset i64, then zeros.

@@ -327,8 +327,8 @@ public struct SegmentedLog: Sendable {
   mutating func replaceManifest(isClean: Bool, into effects: inout [LogEffect]) {
     checkpointRequested = end
     effects.append(manifestEffect(isClean: isClean))
-    // Directly after the manifest, no write that fails can come between. After closing, the folder may soon hold another
-    // log, so the next start removes the leftovers instead.
+    // Directly after the manifest, no write that fails can come between. After closing, the folder may soon hold
+    // another log, so the next start removes the leftovers instead.
     if isRemovalDeferred || pendingTruncation != nil, !unremoved.isEmpty, !isClean {
       effects.append(.removeSegments(unremoved))
     }

@@ -13,12 +13,11 @@ public final class ConnectAttempt {
   private var completion: ((Result<TCPSocket, RuntimeError>) -> Void)?
   private var timer: LoopTimer?
   private var deadline = Instant(0)
-  private var hasTimedOut = false
   /// Ends the time of the current address, if there are more.
   private var addressTimer: LoopTimer?
   private var candidates: [sockaddr_storage] = []
   private var socket: TCPSocket?
-  /// The first error that says something about the peer, or else the last.
+  /// The error that says most about the peer: silence, then the first one of an address that has a route.
   private var error: RuntimeError?
 
   fileprivate init(
@@ -39,7 +38,6 @@ public final class ConnectAttempt {
     deadline = loop.now + timeout
     timer = loop.schedule(after: timeout) { [weak self] in
       guard let self else { return }
-      self.hasTimedOut = true
       self.end(
         .failure(
           RuntimeError(
@@ -49,7 +47,7 @@ public final class ConnectAttempt {
     if let address = try? SocketAddress(host: host, port: port) {
       candidates = [address.withSockaddr { pointer, size in storage(of: pointer, size: size) }]
       tryNext()
-    } else if let known = LateLookups.shared.addresses(of: target) {
+    } else if let known = LateLookups.shared.take(target) {
       candidates = known
       tryNext()
     } else {
@@ -85,7 +83,7 @@ public final class ConnectAttempt {
       if let address = info.ai_addr { candidates.append(storage(of: address, size: Int(info.ai_addrlen))) }
       entry = info.ai_next
     }
-    if hasTimedOut { LateLookups.shared.keep(candidates, of: target) }
+    if loop.now >= deadline { LateLookups.shared.keep(candidates, of: target) }
     tryNext()
   }
 
@@ -131,8 +129,9 @@ public final class ConnectAttempt {
     guard completion != nil, let socket else { return }
     addressTimer.take()?.cancel()
     if status < 0 {
-      if error.map({ [-ENETUNREACH, -EADDRNOTAVAIL, -EAFNOSUPPORT].contains($0.code) }) ?? true {
-        let code = status == UV_ECANCELED.rawValue ? UV_ETIMEDOUT.rawValue : status
+      let isSilent = status == UV_ECANCELED.rawValue
+      if isSilent || error.map({ [-ENETUNREACH, -EADDRNOTAVAIL, -EAFNOSUPPORT].contains($0.code) }) ?? true {
+        let code = isSilent ? UV_ETIMEDOUT.rawValue : status
         error = RuntimeError(code: code, operation: "connect to \(target)")
       }
       self.socket = nil
@@ -160,8 +159,8 @@ public final class ConnectAttempt {
   }
 }
 
-/// The addresses of names whose lookup has outlasted its attempt, for the next ones. If the first name server is down, every
-/// lookup takes seconds.
+/// The addresses of names whose lookup has outlasted its attempt, for the next one. If the first name server is down,
+/// every lookup takes seconds.
 final class LateLookups: Sendable {
   static let shared = LateLookups()
   private static let lifetime = Duration.seconds(30)
@@ -176,8 +175,9 @@ final class LateLookups: Sendable {
     }
   }
 
-  func addresses(of target: String) -> [sockaddr_storage]? {
-    kept.withLock { $0[target] }.flatMap { $0.until > monotonicNow() ? $0.addresses : nil }
+  /// Each serves one attempt: the node may have moved since.
+  func take(_ target: String) -> [sockaddr_storage]? {
+    kept.withLock { $0.removeValue(forKey: target) }.flatMap { $0.until > monotonicNow() ? $0.addresses : nil }
   }
 }
 

@@ -16,7 +16,7 @@ enum BrokerKeys {
     "producers.expire-after", .duration(.seconds(1) ... .seconds(365 * 86_400)), default: "1d",
     meaning:
       "How long a partition remembers a producer that writes nothing to it. After that, the producer's retries may "
-      + "be written twice. Checked every retention.check-interval.")
+      + "be written twice. Checked every retention.check-interval, or every 5m.")
   static let compactionInterval = ConfigurationKey(
     "compaction.check-interval", .duration(.milliseconds(100) ... .seconds(86_400)), default: "5s",
     meaning:

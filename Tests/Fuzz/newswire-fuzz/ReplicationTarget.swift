@@ -26,12 +26,12 @@ func fuzzReplication(_ bytes: UnsafeRawBufferPointer) {
 }
 
 private func check(_ position: NewswireInternalV1.ReplicaPosition) {
-  guard let word = try? FollowerMessage(position, of: member) else { return }
-  switch word.matter {
+  guard let message = try? FollowerMessage(position, of: member) else { return }
+  switch message.content {
   case .asks(let asked):
-    let wire = asked.position.wire(word.place, creditBytes: asked.creditBytes)
-    guard asked.creditBytes >= 0, let again = try? FollowerMessage(wire, of: member), again.place == word.place,
-      case .asks(asked) = again.matter
+    let wire = asked.position.wire(message.place, creditBytes: asked.creditBytes)
+    guard asked.creditBytes >= 0, let again = try? FollowerMessage(wire, of: member), again.place == message.place,
+      case .asks(asked) = again.content
     else { fatalError("a question is invalid, or changes when it is written: \(asked)") }
   case .tells(_, _, _, let credit): if credit < 0 { fatalError("a credit of \(credit)") }
   case .stops: break

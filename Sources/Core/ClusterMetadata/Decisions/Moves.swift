@@ -47,9 +47,9 @@ extension Draft {
     return target
   }
 
-  /// Adds replicas for waiting moves, as long as fewer than `concurrentMovesMax` are running. A move that got a new target
-  /// while copying does not count again, and one that waits for a leader or an unavailable broker does not count at all.
-  /// It begins even without a leader: if all replicas are lost, an unclean election needs the new one.
+  /// Adds replicas for waiting moves, as long as fewer than `concurrentMovesMax` are running. A move that got a new
+  /// target while copying does not count again, and one that waits for a leader or an unavailable broker does not count
+  /// at all. It begins even without a leader: if all replicas are lost, an unclean election needs the new one.
   mutating func beginMoves() {
     guard !counts.waitingMoves.isEmpty || !counts.redirectedMoves.isEmpty else { return }
     var room = policy.concurrentMovesMax - counts.runningMoves.count { image.partition($0).map(isCopying) ?? false }

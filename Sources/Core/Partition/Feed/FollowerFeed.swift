@@ -5,8 +5,8 @@ public import Model
 /// - Partitions take turns. Each may use the credit granted by the follower, overdrawn by at most one batch.
 /// - The bytes in flight (sent, but not yet on the follower's disk) have a common limit.
 /// - Partitions that are catching up come after those in sync, and are limited by a quota and half of the in-flight
-///   limit. A quarter is theirs however busy the others are. The quota does not count what only makes up for the log's growth since the logs agreed. So a follower gains
-///   on its leader at the quota's rate, however fast the log grows.
+///   limit. A quarter is theirs however busy the others are. The quota does not count what only makes up for the log's
+///   growth since the logs agreed. So a follower gains on its leader at the quota's rate, however fast the log grows.
 /// - A new high watermark goes out with the next batches. If there are none, it is sent on its own after a pause, once
 ///   the follower holds everything sent before. So it costs no extra message while batches flow, and messages to a
 ///   hanging follower do not pile up. Such messages go out in rounds, at most two per pause, so that hundreds of

@@ -133,7 +133,7 @@ enum GroupCommands {
     help: "a topic, or some of its partitions; default: every topic in which the group has offsets")
   private static let to = CommandOption<OffsetReset>(
     "to", .offsetReset,
-    help: "the new position: earliest, latest, an offset, a time (2026-07-01T12:00:00Z) or an age (10m)")
+    help: "the new position: earliest, latest, an offset, a time (2026-07-01T12:00:00Z, @MILLIS) or an age (10m)")
   private static let shift = CommandOption<Int>(
     "shift", .integer(-1_000_000_000_000...1_000_000_000_000), help: "move forward by N records, or back if negative")
 

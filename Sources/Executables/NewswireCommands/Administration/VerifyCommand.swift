@@ -16,8 +16,8 @@ enum VerifyCommand {
     "verify",
     summary: "compare a topic's replicas byte for byte up to the high watermark; compacted parts by checksum only",
     details: """
-      Reads every replica now. A damaged index or manifest is repaired, and damaged records are fetched again from another
-      replica. Brokers do the same by themselves, slowly, every scrub.interval (seven days).
+      Reads every replica now. A damaged index or manifest is repaired, and damaged records are fetched again from
+      another replica. Brokers do the same by themselves, slowly, every scrub.interval (seven days).
       """,
     arguments: [CommonOptions.topic], options: [only, CommonOptions.output],
     examples: [

@@ -8,7 +8,7 @@ enum ConsumeCommand {
     help: "read as a member of this consumer group")
   private static let from = CommandOption<StartPosition>(
     "from", short: "f", .startPosition, default: "beginning",
-    help: "where to start: beginning, end, an offset, a time (2026-07-01T12:00:00Z) or an age (10m)")
+    help: "where to start: beginning, end, an offset, a time (2026-07-01T12:00:00Z, @MILLIS) or an age (10m)")
   private static let partition = CommandOption<Int32>(
     "partition", short: "p", .number(0...Int32.max), repeatable: true, help: "only this partition")
   private static let maxRecords = CommandOption(

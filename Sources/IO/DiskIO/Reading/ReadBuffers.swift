@@ -2,8 +2,8 @@ internal import Bytes
 
 /// Memory in which batches are verified, and from which they are sent. Belongs to a loop.
 ///
-/// Reads lie one after the other in a few buffers. A buffer is used again once nothing refers to it, and slow readers can
-/// hold no more than all of them.
+/// Reads lie one after the other in a few buffers. A buffer is used again once nothing refers to it, and slow readers
+/// can hold no more than all of them.
 final class ReadBuffers {
   /// More than a reader usually gets.
   static let bufferBytes = 4 << 20

@@ -15,7 +15,7 @@ extension NewswireV1 {
     public static let unspecified = Self(rawValue: 0)
     /// Immediately, before anything is written. The response does not contain offsets, and the records can be lost.
     public static let none = Self(rawValue: 1)
-    /// When the leader has written the records. Readers get them once `min.insync.replicas` have; a failover may lose them.
+    /// When the leader has written the records. Until enough other replicas have them, they are unreadable and can be lost.
     public static let leader = Self(rawValue: 2)
     /// When every in-sync replica has the records, synced to disk unless the topic has `flush=os`.
     public static let all = Self(rawValue: 3)
@@ -29,8 +29,8 @@ extension NewswireV1 {
   /// are in the log, the retry writes the others. It must use the same batches, or it gets INVALID_REQUEST.
   ///
   /// A request whose sequence number is too high waits 1 s (11 s behind a slow disk) for the missing ones, which may take
-  /// another route (RESOURCE_EXHAUSTED if 64 wait). It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the missing
-  /// records, start the next epoch at sequence number 0. This fences the previous epoch (FENCED_PRODUCER_EPOCH).
+  /// another route (RESOURCE_EXHAUSTED if 64 wait). It then fails with OUT_OF_ORDER_SEQUENCE. To continue without the
+  /// missing records, start the next epoch at sequence number 0. This fences the previous epoch (FENCED_PRODUCER_EPOCH).
   ///
   /// A partition forgets a producer that has not written to it for `producers.expire-after` (a broker setting, one day by
   /// default) and then refuses it with UNKNOWN_PRODUCER_ID. Such a producer also continues in the next epoch. A new
@@ -1078,7 +1078,7 @@ extension NewswireV1 {
   }
 
   /// Writes and reads records. Any broker forwards any call to the partition's leader; the trailing metadata
-  /// `newswire-node` names the leader in Produce, else the broker called (not in ProduceStream, DescribeLogs). A client that sends
+  /// `newswire-node` names Produce's leader, else the broker (not in ProduceStream, DescribeLogs). A client that sends
   /// `newswire-forward: never` gets NOT_LEADER instead, whose metadata has `leader_address` (`replica_address` for a rack).
   ///
   /// While a partition has no leader, calls for it are held until their deadline, but at most 30 s, and then fail with
@@ -1115,7 +1115,7 @@ extension NewswireV1 {
       path: "/newswire.v1.Broker/ProduceStream", kind: .bidirectional)
     /// Reads partitions from a given position, either continuously or up to the current end. Records are sent as soon as
     /// they become readable. A slow client slows down sending (HTTP/2 flow control) and loses nothing.
-    /// Errors: OFFSET_OUT_OF_RANGE (`log_start_offset` and `log_end_offset` in the metadata give the valid range),
+    /// Errors: OFFSET_OUT_OF_RANGE (metadata: the `offset`, and the range `log_start_offset` to `log_end_offset`),
     /// DATA_CORRUPT. With several partitions, of which any exists, each is the `error` of one; the others continue.
     public static let consume = Method<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>(
       path: "/newswire.v1.Broker/Consume", kind: .serverStreaming)

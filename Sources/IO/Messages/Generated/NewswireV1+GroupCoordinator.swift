@@ -813,8 +813,9 @@ extension NewswireV1 {
     /// assignor), HEARTBEAT_SUPERSEDED (a newer heartbeat of the member replaced this one while it was held).
     public static let heartbeat = Method<NewswireV1.HeartbeatRequest, NewswireV1.HeartbeatResponse>(
       path: "/newswire.v1.GroupCoordinator/Heartbeat", kind: .unary)
-    /// Commits offsets. When the call returns, they are durable on the in-sync replicas. Each expires once the group has had
-    /// no members and no commit of it for `groups.offsets-retention` (a setting of the group coordinator, seven days by default).
+    /// Commits offsets. When the call returns, they are durable on the in-sync replicas. Each expires once the group has
+    /// had no members and no commit of it for `groups.offsets-retention` (a setting of the group coordinator, seven days
+    /// by default).
     ///
     /// Errors: UNKNOWN_MEMBER_ID (the member has left the group or been removed: its partitions may belong to others),
     /// FENCED_MEMBER_EPOCH (it has left temporarily, or was never given this epoch), STALE_MEMBER_EPOCH (use the epoch of

@@ -102,9 +102,13 @@ extension HeaderBlock {
   /// The caller's metadata, without fields reserved by the protocol.
   func metadata() throws(Status) -> Metadata {
     var metadata = Metadata()
+    // Each part of a joined value becomes a header of its own when the call is forwarded, with its name and 32 bytes.
+    var growthLeft = 8 << 10
     for index in 0..<count {
-      let field = self[index]
+      let (field, before) = (self[index], metadata.all.count)
       try metadata.receive(wireName: field.name, wireValue: field.value)
+      growthLeft -= max(metadata.all.count - before - 1, 0) * (field.name.count + 32)
+      guard growthLeft >= 0 else { throw Status(.resourceExhausted, "the metadata has too many joined values") }
     }
     return metadata
   }

@@ -9,7 +9,7 @@ final class ServerConnection: HTTP2ConnectionOwner {
   /// The trailers of the last successful call, because most calls have the same.
   private var latestTrailers: (metadata: Metadata, block: HeaderBlock)?
   let deadlines: CallDeadlines
-  private(set) lazy var tasks = CallTasks(facts.loop, isOfNode: facts.peer?.authority == .node)
+  private(set) lazy var tasks = CallTasks(facts.loop, isOfNode: facts.peer?.node != nil)
 
   init(server: ServerLoop, router: Router, facts: ConnectionInfo) {
     self.server = server
@@ -19,7 +19,7 @@ final class ServerConnection: HTTP2ConnectionOwner {
   }
 
   func connectionReady(_ connection: HTTP2Connection) {
-    let isNode = connection.peer?.authority == .node
+    let isNode = connection.peer?.node != nil
     facts = ConnectionInfo(
       loop: facts.loop, remoteAddress: facts.remoteAddress, peer: connection.peer, node: facts.node,
       pausable: isNode ? nil : (LoopBound(server, on: facts.loop), ObjectIdentifier(connection)))

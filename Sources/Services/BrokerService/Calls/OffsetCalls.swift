@@ -112,8 +112,8 @@ extension BrokerCalls {
   ) async throws -> API.DeleteRecordsResponse {
     let share = try admit(request.partitions.count, context)
     let partitions = try await each(request.partitions, share, context) { [self] item, topic, place in
-      if topic.name.isInternal, context.callingNode == nil {
-        throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only the cluster's nodes delete from it")
+      if topic.name.isInternal {
+        throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only compaction removes its records")
       }
       return try await onLeader(
         place, context, API.Broker.deleteRecords,

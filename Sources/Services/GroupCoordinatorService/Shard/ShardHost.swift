@@ -226,8 +226,8 @@ final class ShardHost {
           }
           try await me.run { $0.replayed(past, generation) }
         }
-        // If another node has taken over meanwhile, compaction may have removed records because of newer ones after this
-        // fence. Then this write is refused.
+        // If another node has taken over meanwhile, compaction may have removed records because of newer ones after
+        // this fence. Then this write is refused.
         try await log.append(fence, by: writer, at: wallClock())
         try await me.run { $0.loaded(fence, by: writer, generation) }
       } catch {

@@ -11,7 +11,8 @@ public final class NodeChannels: Sendable {
     let port: UInt16
   }
 
-  /// Beyond this number for a loop, channels are closed to make room. Addresses rarely change, so few clusters get there.
+  /// Beyond this number for a loop, channels are closed to make room. Addresses rarely change, so few clusters get
+  /// there.
   private static let channelsMax = 1024
 
   private let tls: TLSContext
