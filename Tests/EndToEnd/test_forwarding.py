@@ -237,7 +237,7 @@ def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster,
         time.sleep(0.05)
     finally:
         os.kill(cluster.pid("broker-3"), signal.SIGCONT)
-    assert not altering.result().results[0].HasField("error")
+    assert not altering.result().topics[0].HasField("error")
     assert writing.result().partitions[0].base_offset == 0
     assert not listing.result(30).partitions[0].HasField("error")
     answer = next(answer for answer in reading if answer.partition == 1 and (answer.records or answer.HasField("error")))

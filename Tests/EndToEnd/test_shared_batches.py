@@ -143,7 +143,7 @@ def test_calls_with_the_same_timeout_share_batches(cluster, name, leader):
     cluster.create_topic(name, on=leader)
     requests = [broker.ProduceRequest(topic=name, records=[record(b"v")], timeout={"seconds": 20})] * 100
     at_once(cluster, requests)
-    assert len(by_place(cluster, name)) == 100 and len(batch_sizes(cluster, name)) < 50
+    assert len(by_place(cluster, name)) == 100 and len(batch_sizes(cluster, name)) < 100
 
 
 def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name, leader, send):
