@@ -41,6 +41,8 @@ public struct Leadership: Sendable {
 
   /// The leader epoch.
   public let epoch: LeaderEpoch
+  /// True while the high watermark and deletions wait, so that a follower can join. Fills the epoch's padding.
+  private(set) var isAwaitingJoiner = false
   /// The end of the log when the leadership began. A follower behind it may lack acknowledged records.
   public private(set) var startOffset: Offset
   /// The replicas that hold everything acknowledged, including this one. Only the coordinator changes it.
@@ -54,9 +56,6 @@ public struct Leadership: Sendable {
   ///
   /// `logStartOffset <= highWatermark <= logEndOffset`. Never moves backwards within a leader epoch.
   public private(set) var highWatermark: Offset
-
-  /// True while the high watermark and deletions wait, so that a follower can join.
-  private(set) var isAwaitingJoiner = false
 
   private let own: InSyncSet.Member
   private let beganAt: Instant
