@@ -141,9 +141,9 @@ def test_calls_share_batches_within_the_limit_of_the_topic(cluster, name, leader
 
 def test_calls_with_the_same_timeout_share_batches(cluster, name, leader):
     cluster.create_topic(name, on=leader)
-    requests = [broker.ProduceRequest(topic=name, records=[record(b"v")], timeout={"seconds": 20})] * 100
+    requests = [broker.ProduceRequest(topic=name, records=[record(b"v")], timeout={"seconds": 20})] * 2000
     at_once(cluster, requests)
-    assert len(by_place(cluster, name)) == 100 and len(batch_sizes(cluster, name)) < 100
+    assert len(by_place(cluster, name)) == 2000 and len(batch_sizes(cluster, name)) < 1500
 
 
 def test_a_call_that_is_refused_takes_no_other_with_it(cluster, name, leader, send):
