@@ -92,9 +92,9 @@ extension Admin {
   private func checkExistence(of partitions: [TopicPartition], _ ids: inout [String: TopicID]) async throws {
     let deadline = ContinuousClock.now + cluster.configuration.unknownTopicPatience
     for (topic, wanted) in Dictionary(grouping: partitions, by: \.topic).sorted(by: { $0.key < $1.key }) {
-      while case let count = try await cluster.resolve(topic).partitions.count,
-        let missing = wanted.first(where: { !(0..<count).contains(Int($0.partition)) })
-      {
+      var known = try await cluster.resolve(topic)
+      while let missing = wanted.first(where: { !known.partitions.indices.contains(Int($0.partition)) }) {
+        let count = known.partitions.count
         guard .now < deadline else {
           throw NewswireError(
             .partitionOutOfRange, "there is no partition \(missing): its topic has \(count), numbered from 0",
@@ -102,9 +102,9 @@ extension Admin {
         }
         cluster.link.execute { $0.refresh(topic) }
         try await Task.sleep(for: .milliseconds(50))
+        known = try await cluster.resolve(topic)
       }
-      let id = try await cluster.resolve(topic).id
-      guard ids.updateValue(id, forKey: topic) ?? id == id else {
+      guard ids.updateValue(known.id, forKey: topic) ?? known.id == known.id else {
         throw NewswireError(.unknownTopic, "topic \(topic) has been deleted, and another one has its name")
       }
     }

@@ -95,9 +95,10 @@ public struct ProducerOptions: Sendable {
   public init() {}
 
   var limits: RecordAccumulator.Limits {
-    let batch = min(max(batchBytes, 1 << 10), 3 << 20)
+    let bytesMax = 3 << 20
+    let batch = min(max(batchBytes, 1 << 10), bytesMax)
     return .init(
-      batchBytes: batch, requestBytes: min(max(requestBytes, batch), 3 << 20), recordBytesMax: recordBytesMax,
+      batchBytes: batch, requestBytes: min(max(requestBytes, batch), bytesMax), recordBytesMax: recordBytesMax,
       linger: max(min(linger, deliveryTimeout / 2), .zero), requestSpan: deliveryTimeout / 10)
   }
 
