@@ -89,14 +89,19 @@ uint64_t journal_append(const struct journal_entry *entry) {
   return head.number;
 }
 
+uint64_t journal_reserve(char kept[JOURNAL_PATH_BYTES]) {
+  snprintf(kept, JOURNAL_PATH_BYTES, "%s/%d.%llu.kept", folder, (int)getpid(), (unsigned long long)++last_kept);
+  return last_kept;
+}
+
 uint64_t journal_keep(const char *path) {
-  char kept[4300];
-  snprintf(kept, sizeof kept, "%s/%d.%llu.kept", folder, (int)getpid(), (unsigned long long)++last_kept);
+  char kept[JOURNAL_PATH_BYTES];
+  uint64_t number = journal_reserve(kept);
   if (syscall(SYS_linkat, AT_FDCWD, path, AT_FDCWD, kept, 0) != 0) {
     if (errno == ENOENT) return 0;
     journal_give_up("cannot keep a file that is going away (is the journal on the same file system?)");
   }
-  return last_kept;
+  return number;
 }
 
 void journal_give_up(const char *what) {

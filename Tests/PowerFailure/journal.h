@@ -10,6 +10,8 @@
 #include <stdint.h>
 #include <sys/stat.h>
 
+enum { JOURNAL_PATH_BYTES = 4300 };
+
 enum journal_kind {
   JOURNAL_FILE = 1,      // a file was opened: `inode` lies at `path`
   JOURNAL_WRITE = 2,     // `length` bytes at `offset`; `old_size` before, the overwritten bytes follow
@@ -17,7 +19,7 @@ enum journal_kind {
   JOURNAL_SYNC = 4,      // what was done to `inode`, or to everything if it is 0, up to time `offset` is durable
   JOURNAL_CREATE = 5,    // `path` appears in folder `inode`
   JOURNAL_RENAME = 6,    // `path` in folder `inode` becomes `path2` in folder `inode2`; what was there is kept as `offset`
-  JOURNAL_REMOVE = 7,    // `path` disappears from folder `inode`; it is kept as `offset`, 0 for a folder
+  JOURNAL_REMOVE = 7,    // `path` disappears from folder `inode`; it is kept as `offset`
   JOURNAL_VOID = 8,      // the change number `offset` of this process failed
   JOURNAL_SWAP = 9,      // `path` in folder `inode`, which is the file `offset`, swaps with `path2` in folder `inode2`
 };
@@ -52,6 +54,9 @@ uint64_t journal_append(const struct journal_entry *entry);
 
 /// The time of the last entry: a sync that starts now covers everything up to it. Only under the lock.
 uint64_t journal_time(void);
+
+/// Reserves a number for keeping something, and the path where it is to be kept. Only under the lock.
+uint64_t journal_reserve(char kept[JOURNAL_PATH_BYTES]);
 
 /// Keeps the file at `path` alive under a number of its own, so that its removal can be undone. Only under the lock.
 uint64_t journal_keep(const char *path);

@@ -69,7 +69,6 @@ class PowerFailure:
         self.random = random.Random(seed)
         self.mode = mode
         self.inodes = None
-        self.renamed = {}
         self.undone = 0
 
     def run(self):
@@ -137,7 +136,6 @@ class PowerFailure:
 
     def find(self, inode):
         """The current path of an inode; None if there is none."""
-        inode = self.renamed.get(inode, inode)
         if self.inodes is None:
             self.inodes = {os.stat(self.under).st_ino: self.under}
             for folder, folders, files in os.walk(self.under):
@@ -193,12 +191,8 @@ class PowerFailure:
                 aside = place.with_name(place.name + ".aside")
                 for old, new in (place, aside), (target, place), (aside, target):
                     os.rename(old, new)
-        elif change.kind == REMOVE and not place.exists():
-            if change.offset:
-                os.link(self.kept(change), place)
-            else:
-                place.mkdir()
-                self.renamed[change.inode2] = place.stat().st_ino
+        elif change.kind == REMOVE and not place.exists() and self.kept(change).exists():
+            os.rename(self.kept(change), place)
 
     # ---- a part that reached the disk after all
 

@@ -1,5 +1,6 @@
 // Preloaded into a service: writes down every change to files below POWERFAIL_ROOT until it has been synced.
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -360,15 +361,26 @@ int renameat2(int from, const char *old, int to, const char *new, unsigned flags
 int renameat(int from, const char *old, int to, const char *new) { return renameat2(from, old, to, new, 0); }
 int rename(const char *old, const char *new) { return renameat2(AT_FDCWD, old, AT_FDCWD, new, 0); }
 
+static bool is_empty_folder(const char *path) {
+  DIR *folder = opendir(path);
+  if (!folder) return false;
+  int count = 0;
+  while (readdir(folder)) count++;
+  closedir(folder);
+  return count <= 2;
+}
+
+/// Whatever is removed keeps its inode, by which the journal knows it. A folder cannot be linked, so it is moved away.
 int unlinkat(int dirfd, const char *name, int flags) {
   struct place place;
   if (!locate(dirfd, name, &place) || !place.exists) return (int)syscall(SYS_unlinkat, dirfd, name, flags);
   journal_lock();
-  uint64_t kept = flags & AT_REMOVEDIR || S_ISDIR(place.status.st_mode) ? 0 : journal_keep(place.path);
-  CHANGING(
-      ENTRY(.kind = JOURNAL_REMOVE, .inode = place.folder, .inode2 = place.status.st_ino, .offset = kept,
-            .path = place.path),
-      syscall(SYS_unlinkat, dirfd, name, flags));
+  char away[JOURNAL_PATH_BYTES];
+  bool is_folder = S_ISDIR(place.status.st_mode);
+  bool moves = is_folder && (flags & AT_REMOVEDIR) && is_empty_folder(place.path);
+  uint64_t kept = is_folder ? journal_reserve(away) : journal_keep(place.path);
+  CHANGING(ENTRY(.kind = JOURNAL_REMOVE, .inode = place.folder, .offset = kept, .path = place.path),
+           (moves ? syscall(SYS_renameat2, dirfd, name, AT_FDCWD, away, 0) : syscall(SYS_unlinkat, dirfd, name, flags)));
 }
 
 int unlink(const char *name) { return unlinkat(AT_FDCWD, name, 0); }

@@ -133,6 +133,22 @@ def test_a_removed_file_comes_back_unless_the_folder_was_synced(disk):
     assert disk.after_power_failure(script) == {"back": b"2"}
 
 
+REMOVE_FOLDER = 'os.unlink("a/b")\nos.rmdir("a")\n'
+
+
+def test_a_removed_folder_comes_back_with_its_files(disk):
+    disk.put("a/b", b"1")
+    refused = 'import ctypes; assert ctypes.CDLL(None).rmdir(b"a") == ctypes.CDLL(None).rmdir(b"a/b") == -1\n'
+    assert disk.after_power_failure(refused + REMOVE_FOLDER) == {"a/b": b"1"}
+
+
+def test_no_new_file_is_taken_for_a_removed_folder(disk):
+    """The file system would give the folder's inode to one of them."""
+    disk.put("a/b", b"1")
+    create = 'for name in range(100): os.open(str(name), os.O_CREAT)\n'
+    assert disk.after_power_failure(REMOVE_FOLDER + create + SYNC_FOLDER) == {str(name): b"" for name in range(100)}
+
+
 def test_a_new_folder_with_all_its_files_needs_the_sync_of_its_parent(disk):
     disk.put("stays", b"1")
     script = """
