@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from Harness import nghttp
 from Harness.cluster import Cluster, programs, resident_bytes, until
 from Harness.records import is_written
 from Harness.stubs import broker, types
@@ -69,3 +70,19 @@ def test_what_a_load_has_taken_is_given_back(tmp_path):
             assert is_written(client.Produce(request("written", 1, 50_000), timeout=60))
         for channel in channels:
             channel.close()
+
+
+def call_by_nghttp(cluster, message, count):
+    return nghttp.call(cluster, 1, "Produce", [message], times=count)[1]
+
+
+def call_by_grpcio(cluster, message, count):
+    calls = [cluster.broker().Produce.future(message, timeout=120) for _ in range(count)]
+    return [call.result() for call in calls]
+
+
+@pytest.mark.parametrize("call", [call_by_nghttp, call_by_grpcio])
+def test_more_large_calls_at_once_than_fit_into_memory_are_all_written(tmp_path, call):
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
+        cluster.create_topic("written", 6)
+        assert sum(map(is_written, call(cluster, request("written", 10, 100_000), 400))) == 400

@@ -52,6 +52,7 @@ final class HTTP2Session {
   /// The stream that was looked up last, because most incoming frames belong to the same stream as the previous one.
   private var latest: HTTP2Stream?
   private var guardian: AbuseGuard
+  private var turns = WindowTurns()
   /// The stream of the DATA frame being received, and the number of bytes still missing.
   private var incomingData: (id: Int32, left: Int) = (0, 0)
   /// Where the content that nghttp2 has passed on last ends, within the bytes being received.
@@ -123,6 +124,7 @@ final class HTTP2Session {
 
   /// Writes pending output to `buffer`. Returns the number of bytes; 0 if there is nothing more for now.
   func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
+    while let stream = turns.next() { widenWindow(of: stream) }
     guard nghttp2_session_want_write(nghttp2) != 0 else { return 0 }
     target = buffer
     filled = 0
@@ -166,6 +168,7 @@ final class HTTP2Session {
     latest = nil
     writable = []
     answered = []
+    turns = WindowTurns()
   }
 
   /// Frees the objects of streams that have not been needed since the last call. Must not be called from a stream's
@@ -252,9 +255,10 @@ final class HTTP2Session {
   }
 
   private func submitSettings() {
+    let windowBytes = turns.phase == .wide ? limits.streamWindowBytes : WindowTurns.narrowBytes
     var settings = [
       nghttp2_settings_entry(
-        settings_id: Int32(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE.rawValue), value: UInt32(limits.streamWindowBytes)),
+        settings_id: Int32(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE.rawValue), value: UInt32(windowBytes)),
       nghttp2_settings_entry(
         settings_id: Int32(NGHTTP2_SETTINGS_MAX_FRAME_SIZE.rawValue), value: UInt32(limits.frameBytesMax)),
       nghttp2_settings_entry(
@@ -272,6 +276,31 @@ final class HTTP2Session {
     nghttp2_submit_settings(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), &settings, settings.count)
     nghttp2_session_set_local_window_size(
       nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), 0, Int32(limits.connectionWindowBytes))
+  }
+
+  // MARK: Large requests in turns
+
+  private func narrowWindowsIfCrowded() {
+    guard role == .server, !isPeerTrusted, limits.streamWindowBytes > WindowTurns.narrowBytes,
+      MemoryBudget.announced.isGettingShort, WindowTurns.missingBytes(of: all) > WindowTurns.missingBytesMax
+    else { return }
+    turns.phase = .narrowing
+    submitSettings()
+  }
+
+  /// The new size applies to the open streams too, so some of them cannot send any more.
+  private func settingsAcknowledged() {
+    let windowBytes = nghttp2_session_get_local_settings(nghttp2, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE)
+    guard turns.phase == .narrowing, windowBytes == WindowTurns.narrowBytes else { return }
+    turns.phase = .narrow
+    for stream in openStreamObjects.sorted(by: { $0.id < $1.id }) where turns.dataReceived(on: stream) {
+      widenWindow(of: stream)
+    }
+  }
+
+  private func widenWindow(of stream: HTTP2Stream) {
+    nghttp2_session_set_local_window_size(
+      nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream.id, Int32(limits.streamWindowBytes))
   }
 
   // MARK: What streams ask for
@@ -413,7 +442,14 @@ extension HTTP2Session {
     incomingData.left -= bytes.count
     dataEnd = bytes.baseAddress?.advanced(by: bytes.count)
     nghttp2_session_consume_connection(nghttp2, bytes.count)
-    stream?.dataReceived(bytes)
+    guard let stream else { return }
+    let isFirst = stream.receivedBytes == 0
+    stream.dataReceived(bytes)
+    switch turns.phase {
+    case .wide: if isFirst, stream.missingBytesOfFirstMessage > WindowTurns.narrowBytes { narrowWindowsIfCrowded() }
+    case .narrowing: break
+    case .narrow: if turns.dataReceived(on: stream) { widenWindow(of: stream) }
+    }
   }
 
   func frameReceived(_ frame: UnsafePointer<nghttp2_frame>, _ stream: HTTP2Stream?) {
@@ -432,10 +468,9 @@ extension HTTP2Session {
       count(.reset, "resets of streams")
     case NGHTTP2_PING.rawValue: pingReceived(frame)
     case NGHTTP2_SETTINGS.rawValue:
-      if header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 {
-        count(.settings, "SETTINGS frames")
-        delegate?.settingsReceived()
-      }
+      guard header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 else { return settingsAcknowledged() }
+      count(.settings, "SETTINGS frames")
+      delegate?.settingsReceived()
     case NGHTTP2_PRIORITY.rawValue: count(.empty, "PRIORITY frames")
     case NGHTTP2_GOAWAY.rawValue: goAwayReceived(frame)
     default: break
@@ -478,6 +513,7 @@ extension HTTP2Session {
   func streamClosed(_ stream: HTTP2Stream, _ code: UInt32) {
     guard stream.isOpen else { return }
     openStreams -= 1
+    if stream.wantsWideWindow { turns.remove(stream) }
     stream.close(streamEnd(stream, code))
     idle.append(stream)
     delegate?.streamEnded()

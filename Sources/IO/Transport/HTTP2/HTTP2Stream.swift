@@ -47,6 +47,11 @@ final class HTTP2Stream {
   private var endHasCome = false
   private var endIsTold = false
   private var uncredited = 0
+  /// The size of all DATA frames' content so far.
+  private(set) var receivedBytes = 0
+  private var hasReceivedMessage = false
+  /// True once the stream has outgrown the narrow window of `WindowTurns`.
+  var wantsWideWindow = false
   /// True while receiving is paused.
   private(set) var isPaused = false
   /// True while the handler is not done with the last message. Not even the end is delivered then.
@@ -83,6 +88,8 @@ final class HTTP2Stream {
   var chargedBytes: Int { outbound.chargedBytes }
   /// True if the peer has ended its side.
   var isRemoteEnded: Bool { endHasCome }
+  /// How much of the first message is still expected; 0 until its size is known.
+  var missingBytesOfFirstMessage: Int { hasReceivedMessage || isDiscarding ? 0 : assembler.missingBytes }
   /// False while too much is queued. After it has been false, the handler's `writable` is called once that changes.
   var isWritable: Bool {
     if case .reset = ending { return false }
@@ -262,7 +269,8 @@ final class HTTP2Stream {
     endHasCome = false
     endIsTold = false
     (isPaused, isHeld, usesMemoryBudget) = (false, false, true)
-    uncredited = 0
+    (uncredited, receivedBytes) = (0, 0)
+    (hasReceivedMessage, wantsWideWindow) = (false, false)
     outbound.removeAll()
     ending = .open
     hasSubmittedHeaders = false
@@ -334,6 +342,7 @@ final class HTTP2Stream {
 
   func dataReceived(_ bytes: UnsafeRawBufferPointer) {
     uncredited += bytes.count
+    receivedBytes += bytes.count
     var rest = bytes
     let messageBytesMax = session?.limits.messageBytesMax ?? 0
     let usesMemoryBudget = usesMemoryBudget && (session?.limits.usesMemoryBudget ?? true)
@@ -342,6 +351,7 @@ final class HTTP2Stream {
       case .needsMore:
         return credit()
       case .message(let message, let isCompressed):
+        hasReceivedMessage = true
         deliver(message, isCompressed)
         if rest.isEmpty { return credit() }
       case .refused(let refusal):

@@ -19,6 +19,9 @@ struct MessageAssembler {
   /// True between messages, where a stream may end.
   var isAtBoundary: Bool { prefixCount == 0 }
 
+  /// How much of the current message has not arrived yet; 0 until its size is known.
+  var missingBytes: Int { prefixCount == 5 ? length - filled : 0 }
+
   /// The result of processing received bytes.
   enum Step {
     /// All bytes were used, but the message is incomplete.
