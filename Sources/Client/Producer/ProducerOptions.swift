@@ -99,7 +99,8 @@ public struct ProducerOptions: Sendable {
     let batch = min(max(batchBytes, 1 << 10), bytesMax)
     return .init(
       batchBytes: batch, requestBytes: min(max(requestBytes, batch), bytesMax), recordBytesMax: recordBytesMax,
-      linger: max(min(linger, deliveryTimeout / 2), .zero), requestSpan: deliveryTimeout / 10)
+      linger: max(min(linger, deliveryTimeout / 2), .zero), requestSpan: deliveryTimeout / 10,
+      isCompressed: compression != .none)
   }
 
   /// The limit on bytes in flight to one broker once there are more than `requestsInFlight` requests.

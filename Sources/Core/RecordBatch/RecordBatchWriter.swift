@@ -5,10 +5,16 @@ public import Model
 /// The memory starts with space for the header, which `finish` fills in. The writer only keeps track of what has been
 /// written, so the caller must pass the same memory to every call.
 public struct RecordBatchWriter: Hashable, Sendable {
+  /// Large enough for the checksum's full speed, and small enough for the processor's first cache.
+  private static let checksumStepBytes = 8 << 10
+
   /// The number of bytes used so far: the size of the batch if it were finished now.
   public private(set) var sizeInBytes = RecordBatchHeader.byteCount
   /// The number of records written.
   public private(set) var recordsCount: Int32 = 0
+  /// The checksum of the records' first `checksummedBytes`.
+  private var recordsChecksum: UInt32 = 0
+  private var checksummedBytes = 0
   private var baseTimestamp = Timestamp(0)
   private var maxTimestamp = Timestamp(.min)
 
@@ -63,6 +69,16 @@ public struct RecordBatchWriter: Hashable, Sendable {
     }
   }
 
+  /// Checksums the latest records while they are in the processor's cache, so that `finish` need not fetch them again.
+  /// Worth calling after each record of a batch that may wait, and will not be compressed.
+  public mutating func checksumEarly(in memory: UnsafeMutableRawBufferPointer) {
+    let start = RecordBatchHeader.byteCount + checksummedBytes
+    let count = (sizeInBytes - start) / Self.checksumStepBytes * Self.checksumStepBytes
+    guard count > 0 else { return }
+    recordsChecksum = CRC32C.checksum(of: .init(rebasing: memory[start..<start + count]), continuing: recordsChecksum)
+    checksummedBytes += count
+  }
+
   /// Writes the header and returns it. There must be at least one record, and `memory` must hold what was written.
   ///
   /// Pass `codec` and `sizeInBytes` if the caller has compressed the records in place; `sizeInBytes` is the batch's new
@@ -80,9 +96,17 @@ public struct RecordBatchWriter: Hashable, Sendable {
       batchLength: Int32(size - RecordBatchHeader.uncountedBytes), attributes: BatchAttributes(codec: codec),
       baseTimestamp: baseTimestamp, maxTimestamp: maxTimestamp, producer: producer, recordsCount: recordsCount)
     header.encode(into: batch)
-    header.checksum = CRC32C.checksum(of: UnsafeRawBufferPointer(rebasing: batch[RecordBatchHeader.checkedFrom...]))
+    header.checksum = checksum(of: UnsafeRawBufferPointer(batch), isCompressed: codec != .none)
     batch.storeBigEndian(header.checksum, at: 17)
     return header
+  }
+
+  private func checksum(of batch: UnsafeRawBufferPointer, isCompressed: Bool) -> UInt32 {
+    let (start, records) = (RecordBatchHeader.checkedFrom, RecordBatchHeader.byteCount)
+    guard checksummedBytes > 0, !isCompressed else { return CRC32C.checksum(of: batch.part(start..<batch.count)) }
+    let header = CRC32C.checksum(of: batch.part(start..<records))
+    let known = CRC32C.combine(header, recordsChecksum, secondCount: checksummedBytes)
+    return CRC32C.checksum(of: batch.part(records + checksummedBytes..<batch.count), continuing: known)
   }
 
   @inline(__always)

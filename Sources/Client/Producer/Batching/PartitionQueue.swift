@@ -145,6 +145,7 @@ struct PartitionQueue {
       return false
     }
     nextNumber += 1
+    if !limits.isCompressed { open!.writer.checksumEarly(in: memory) }
     Self.prefetch(after: memory.baseAddress! + open!.writer.sizeInBytes, count: value?.count ?? 0)
     return true
   }

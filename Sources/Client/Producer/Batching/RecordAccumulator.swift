@@ -19,6 +19,8 @@ struct RecordAccumulator {
     var linger: Duration = .milliseconds(5)
     /// How much younger than its first batch the others of a request may be. They are all given up when its time is over.
     var requestSpan: Duration = .seconds(12)
+    /// True if batches are compressed before they are sent.
+    var isCompressed = false
 
     var chunkBytesMax: Int { max(batchBytes, requestBytes) }
   }
