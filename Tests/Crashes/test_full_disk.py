@@ -14,7 +14,7 @@ import pytest
 
 from Crashes.nodes import Nodes
 from Harness import stubs
-from Harness.cluster import Cluster, until
+from Harness.cluster import Cluster, size_of, until
 from Harness.stubs import broker, coordinator, metadata, types
 
 pytestmark = pytest.mark.timed
@@ -139,7 +139,7 @@ def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(clu
         subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=4096"], capture_output=True, check=False)
 
     def megabytes():
-        return sum(segment.stat().st_size for segment in disk.path.glob("**/*.log")) / 1e6
+        return size_of(disk.path.glob("**/*.log")) / 1e6
 
     fill()
     assert megabytes() > 5

@@ -10,7 +10,7 @@ import pytest
 from Crashes.load import BrokenPromise, Load
 from Crashes.nodes import SERVICES, DidNotStart, Nodes
 from Crashes.rounds import crash_again_and_again
-from Harness.cluster import until
+from Harness.cluster import size_of, until
 from Harness.stubs import broker, types
 
 
@@ -112,7 +112,7 @@ def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratc
     with Nodes(scratch, fragile=True) as cluster:
         cluster.create_topic("wide", partitions=24, **{"segment.bytes": "4096"})
         lose_power_while_writing(cluster, seed, value_bytes=400, rounds=8)
-        assert any(path.stat().st_size for path in cluster.folder("broker").rglob("manifest.new"))
+        assert size_of(cluster.folder("broker").rglob("manifest.new")) > 0
 
 
 def test_logs_that_are_synced_one_by_one_after_a_turn_of_the_journal_survive_power_failures(scratch, seed):

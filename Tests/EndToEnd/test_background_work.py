@@ -100,13 +100,24 @@ def test_a_compaction_ends_although_retention_deletes_a_segment_every_second(clu
     rules = {"cleanup.policy": "compact,delete", "segment.bytes": "1048576", "retention.bytes": str(12 * MIB)}
     cluster.create_topic("both", **rules, **{"min.cleanable.dirty.ratio": "1", "min.compaction.lag.ms": "3600000"})
 
-    def write_on():
+    def write_half_a_segment():
         write(cluster, "both", [types.Record(key=os.urandom(8), value=bytes(1000)) for _ in range(500)])
+
+    def write_on():
+        # Any faster, and the log would outgrow what the throttled compaction can read in time.
+        time.sleep(0.5)
+        write_half_a_segment()
         return log(cluster, "both")
 
+    def partly_clean():
+        now = write_on()
+        return now if now.compaction.cleaned_end_offset > now.log_start_offset else None
+
+    for _ in range(26):
+        write_half_a_segment()
     until("the log is full", lambda: write_on().log_start_offset > 0)
     assert cluster.run("topics", "alter", "both", "-c", "min.compaction.lag.ms=0", "-c", "min.cleanable.dirty.ratio=0").returncode == 0
-    start = until("a whole pass", lambda: (now := write_on()).compaction.run.passes and now).log_start_offset
+    start = until("a whole pass", partly_clean, 60).log_start_offset
     until("retention has its turn", lambda: write_on().log_start_offset > start)
 
 

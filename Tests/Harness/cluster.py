@@ -39,6 +39,15 @@ def read_bytes(pid):
     return int(Path(f"/proc/{pid}/io").read_text().split()[1])
 
 
+def size_of(files):
+    """The total size of files that a running node may be deleting."""
+    total = 0
+    for file in files:
+        with contextlib.suppress(FileNotFoundError):
+            total += file.stat().st_size
+    return total
+
+
 def programs():
     """The folder of the programs under test."""
     return Path(os.environ.get("NEWSWIRE_BIN", ROOT / ".build/release")).resolve()

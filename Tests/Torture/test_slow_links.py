@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from Harness.cluster import until
+from Harness.cluster import size_of, until
 from Harness.stubs import broker, groups, types
 from Torture.machines import Machines
 
@@ -34,7 +34,7 @@ def slow_down(machines, rate, machine=None):
 
 
 def held_bytes(machines, machine):
-    return sum(file.stat().st_size for file in machines.folder(machine).glob("data/*/*.log"))
+    return size_of(machines.folder(machine).glob("data/*/*.log"))
 
 
 def test_partitions_that_join_a_congested_link_are_sent_only_once(scratch):
