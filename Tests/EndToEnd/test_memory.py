@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from Harness import nghttp
-from Harness.cluster import Cluster, programs, resident_bytes, until
+from Harness.cluster import Cluster, peak_bytes, programs, resident_bytes, status_bytes, until
 from Harness.records import is_written
 from Harness.stubs import broker, types
 
@@ -86,3 +86,13 @@ def test_more_large_calls_at_once_than_fit_into_memory_are_all_written(tmp_path,
     with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
         cluster.create_topic("written", 6)
         assert sum(map(is_written, call(cluster, request("written", 10, 100_000), 400))) == 400
+
+
+@pytest.mark.parametrize(("connections", "calls"), [(16, 32), (64, 8)])
+def test_many_connections_with_large_calls_stay_within_the_bound(tmp_path, connections, calls):
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
+        cluster.create_topic("written", 6)
+        _, responses = nghttp.call(cluster, 1, "Produce", [request("written", 10, 100_000)], calls, connections)
+        assert sum(map(is_written, responses)) == connections * calls
+        pid = cluster.pid("broker-1")
+        assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6

@@ -3,14 +3,19 @@
 import struct
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from Harness.stubs import broker
 
 FRAME = struct.Struct(">BI")
 
 
-def call(cluster, number, method, requests, times=1):
-    """Calls a broker, `times` at once. Returns the seconds that it took, and the responses."""
+def output_of(command):
+    return subprocess.run(command, capture_output=True, check=True, timeout=300).stdout
+
+
+def call(cluster, number, method, requests, times=1, connections=1):
+    """Calls a broker, `times` at once on each connection. Returns the seconds that it took, and the responses."""
     body = cluster.data / "requests"
     body.write_bytes(b"".join(FRAME.pack(0, each.ByteSize()) + each.SerializeToString() for each in requests))
     command = [
@@ -19,7 +24,8 @@ def call(cluster, number, method, requests, times=1):
         f"https://localhost:{cluster.port('broker', number)}/newswire.v1.Broker/{method}",
     ]  # fmt: skip
     began = time.monotonic()
-    output = subprocess.run(command, capture_output=True, check=True, timeout=300).stdout
+    with ThreadPoolExecutor(connections) as threads:
+        output = b"".join(threads.map(output_of, [command] * connections))
     seconds = time.monotonic() - began
     kind = getattr(broker, method.removesuffix("Stream") + "Response")
     responses, position = [], 0

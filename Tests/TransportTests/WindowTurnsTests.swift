@@ -70,6 +70,75 @@ struct WindowTurnsTests {
     }
   }
 
+  @Test("take their memory only when it is their turn")
+  func memory() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      _ = try Self.stall(40, on: pair)
+      let before = MemoryBudget.announced.heldBytes
+      _ = try Self.stall(200, on: pair)
+      #expect(MemoryBudget.announced.heldBytes == before)
+    }
+  }
+
+  @Test("arrive unchanged, also if they do not wait for their turn", arguments: [true, false])
+  func unchanged(hasHeard: Bool) async {
+    await #expect(processExitsWith: .success) { [hasHeard = hasHeard as Bool] in
+      let pair = Self.connect()
+      MemoryBudget.announced.add(32 << 20)
+      let messages = (0..<6).map { number in (0..<100_000 + number).map { UInt8($0 % 251) } }
+      for (number, message) in messages.enumerated() {
+        try pair.open().stream.send(message)
+        if hasHeard, number == 1 { pair.pump() }
+      }
+      pair.pump()
+      #expect(pair.server.session.takesTurns)
+      #expect(pair.server.requests.map(\.handler.messages) == messages.map { [$0] })
+      #expect(MemoryBudget.announced.heldBytes == 32 << 20)
+    }
+  }
+
+  @Test("do not hold up a stream whose first message has fitted into its narrow window")
+  func fitting() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      _ = try Self.stall(40, on: pair)
+      let stream = try pair.open().stream
+      stream.send(Array(Self.large[..<20_000]))
+      stream.send(Self.large)
+      pair.pump()
+      #expect(pair.server.requests[40].handler.messages.count == 2)
+    }
+  }
+
+  @Test("stop taking turns once the crowd has gone, and begin again with the next")
+  func again() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      let lasting = try pair.open().stream
+      for _ in 0..<3 {
+        let stalled = try Self.stall(40, on: pair)
+        pair.server.session.trim()
+        #expect(pair.server.session.takesTurns)
+        for stream in stalled { stream.reset(.cancel) }
+        pair.pump()
+        pair.server.session.trim()
+        #expect(!pair.server.session.takesTurns)
+        for _ in 0..<10 { lasting.send(Self.large) }
+        pair.pump()
+      }
+      #expect(pair.server.requests[0].handler.messages.count == 30)
+    }
+  }
+
+  @Test("can send only 1 MiB before they hear of turns, and 8 MiB on a connection that has been used")
+  func window() {
+    var window = ConnectionWindow(forClientUpTo: 64 << 20)
+    var sizes = [window.bytes]
+    for _ in 0..<1000 where window.grow(afterReceiving: 16 << 10) { sizes.append(window.bytes) }
+    #expect(sizes == [1 << 20, 2 << 20, 4 << 20, 8 << 20])
+  }
+
   @Test("do not wait while the process has memory to spare")
   func uncrowded() async {
     await #expect(processExitsWith: .success) {

@@ -52,6 +52,7 @@ final class HTTP2Session {
   /// The stream that was looked up last, because most incoming frames belong to the same stream as the previous one.
   private var latest: HTTP2Stream?
   private var guardian: AbuseGuard
+  private var window: ConnectionWindow
   private var turns = WindowTurns()
   /// The stream of the DATA frame being received, and the number of bytes still missing.
   private var incomingData: (id: Int32, left: Int) = (0, 0)
@@ -80,6 +81,8 @@ final class HTTP2Session {
     self.limits = limits
     self.delegate = delegate
     guardian = AbuseGuard(limits.abuse)
+    let windowBytes = limits.connectionWindowBytes
+    window = role == .server ? ConnectionWindow(forClientUpTo: windowBytes) : ConnectionWindow(bytes: windowBytes)
     nghttp2 = makeSession(role, memory)
     nghttp2_session_set_user_data(nghttp2, Unmanaged.passUnretained(self).toOpaque())
     submitSettings()
@@ -171,9 +174,13 @@ final class HTTP2Session {
     turns = WindowTurns()
   }
 
-  /// Frees the objects of streams that have not been needed since the last call. Must not be called from a stream's
-  /// handler.
+  /// Undoes what a burst has left behind: narrow windows, and the objects of streams that have not been needed since the
+  /// last call. Must not be called from a stream's handler.
   func trim() {
+    if turns.widenIfCalm() {
+      submitSettings()
+      needsFlush()
+    }
     defer { unneededCount = idle.count }
     guard unneededCount > 0 else { return }
     for stream in idle[..<unneededCount] { stream.detach() }
@@ -251,11 +258,12 @@ final class HTTP2Session {
   func trustPeer() {
     isPeerTrusted = true
     limits.streamsMax = Self.streamsOfNodesMax
+    window = ConnectionWindow(bytes: limits.connectionWindowBytes)
     submitSettings()
   }
 
   private func submitSettings() {
-    let windowBytes = turns.phase == .wide ? limits.streamWindowBytes : WindowTurns.narrowBytes
+    let windowBytes = takesTurns ? WindowTurns.narrowBytes : limits.streamWindowBytes
     var settings = [
       nghttp2_settings_entry(
         settings_id: Int32(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE.rawValue), value: UInt32(windowBytes)),
@@ -274,34 +282,35 @@ final class HTTP2Session {
       settings.append(nghttp2_settings_entry(settings_id: Int32(NGHTTP2_SETTINGS_ENABLE_PUSH.rawValue), value: 0))
     }
     nghttp2_submit_settings(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), &settings, settings.count)
-    nghttp2_session_set_local_window_size(
-      nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), 0, Int32(limits.connectionWindowBytes))
+    setWindow(window.bytes, of: 0)
+  }
+
+  /// Sets the flow-control window of a stream, or of the connection for ID 0.
+  private func setWindow(_ bytes: Int, of id: Int32) {
+    nghttp2_session_set_local_window_size(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), id, Int32(bytes))
   }
 
   // MARK: Large requests in turns
 
+  /// True while large requests have to wait for their turn.
+  var takesTurns: Bool { turns.phase != .wide }
+
   private func narrowWindowsIfCrowded() {
-    guard role == .server, !isPeerTrusted, limits.streamWindowBytes > WindowTurns.narrowBytes,
-      MemoryBudget.announced.isGettingShort, WindowTurns.missingBytes(of: all) > WindowTurns.missingBytesMax
-    else { return }
-    turns.phase = .narrowing
-    submitSettings()
+    guard role == .server, !isPeerTrusted, limits.streamWindowBytes > WindowTurns.narrowBytes else { return }
+    if turns.narrowIfCrowded(all) { submitSettings() }
   }
 
   /// The new size applies to the open streams too, so some of them cannot send any more.
   private func settingsAcknowledged() {
     let windowBytes = nghttp2_session_get_local_settings(nghttp2, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE)
     guard turns.phase == .narrowing, windowBytes == WindowTurns.narrowBytes else { return }
-    turns.phase = .narrow
+    turns.narrowed()
     for stream in openStreamObjects.sorted(by: { $0.id < $1.id }) where turns.dataReceived(on: stream) {
       widenWindow(of: stream)
     }
   }
 
-  private func widenWindow(of stream: HTTP2Stream) {
-    nghttp2_session_set_local_window_size(
-      nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream.id, Int32(limits.streamWindowBytes))
-  }
+  private func widenWindow(of stream: HTTP2Stream) { setWindow(limits.streamWindowBytes, of: stream.id) }
 
   // MARK: What streams ask for
 
@@ -442,6 +451,7 @@ extension HTTP2Session {
     incomingData.left -= bytes.count
     dataEnd = bytes.baseAddress?.advanced(by: bytes.count)
     nghttp2_session_consume_connection(nghttp2, bytes.count)
+    if window.grow(afterReceiving: bytes.count) { setWindow(window.bytes, of: 0) }
     guard let stream else { return }
     let isFirst = stream.receivedBytes == 0
     stream.dataReceived(bytes)

@@ -340,14 +340,16 @@ final class HTTP2Stream {
     isDiscarding ? nil : assembler.room(atMost: limit)
   }
 
+  /// Takes the memory for a message that has waited for its turn.
+  func takeMessageMemory() { assembler.takeMemory() }
+
   func dataReceived(_ bytes: UnsafeRawBufferPointer) {
     uncredited += bytes.count
     receivedBytes += bytes.count
     var rest = bytes
     let messageBytesMax = session?.limits.messageBytesMax ?? 0
-    let usesMemoryBudget = usesMemoryBudget && (session?.limits.usesMemoryBudget ?? true)
     while !isDiscarding {
-      switch assembler.take(&rest, messageBytesMax: messageBytesMax, usesMemoryBudget: usesMemoryBudget, for: handler) {
+      switch assembler.take(&rest, messageBytesMax: messageBytesMax, memory: memoryRule, for: handler) {
       case .needsMore:
         return credit()
       case .message(let message, let isCompressed):
@@ -393,6 +395,11 @@ final class HTTP2Stream {
 
   /// Gives up the object for good. It and its handler refer to each other.
   func detach() { (session, handler) = (nil, nil) }
+
+  private var memoryRule: MessageAssembler.MemoryRule {
+    guard let session, usesMemoryBudget, session.limits.usesMemoryBudget else { return .uncounted }
+    return session.takesTurns && !hasReceivedMessage ? .countedInTurn : .counted
+  }
 
   private func deliver(_ message: ByteSlice, _ isCompressed: Bool) {
     guard !isWanted || isDelivering || !waiting.isEmpty else {

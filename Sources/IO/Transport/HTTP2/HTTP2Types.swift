@@ -12,7 +12,7 @@ struct HTTP2Limits: Sendable {
   var streamsMax = 1000
   /// The flow-control window of a stream in bytes.
   var streamWindowBytes = 4 << 20
-  /// The flow-control window of the connection in bytes.
+  /// The flow-control window of the connection in bytes. A server gives less to clients; see `ConnectionWindow`.
   var connectionWindowBytes = 64 << 20
   /// The maximum size of a received frame.
   var frameBytesMax = 1 << 20

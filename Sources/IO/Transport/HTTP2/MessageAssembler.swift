@@ -2,12 +2,24 @@ import Bytes
 
 /// Assembles the messages of a stream, each directly in its own memory.
 struct MessageAssembler {
+  /// How a large message gets its memory.
+  enum MemoryRule {
+    /// At once, and outside the process's budgets.
+    case uncounted
+    /// At once, if the budget has room.
+    case counted
+    /// Likewise, but only for its beginning, until `takeMemory` is called or more arrives.
+    case countedInTurn
+  }
+
   private var prefix: UInt64 = 0
   private var prefixCount = 0
   private var length = 0
   private var filled = 0
   /// The memory of the current message.
   private var storage: ByteStorage?
+  /// How much of the message that memory can hold.
+  private var capacity = 0
   /// Where the message starts in that memory.
   private var start = 0
   /// What the current message adds to `MemoryBudget.announced`.
@@ -44,13 +56,13 @@ struct MessageAssembler {
   /// passed to the next call of `take`.
   func room(atMost limit: Int) -> UnsafeMutableRawBufferPointer? {
     guard prefixCount == 5, let storage else { return nil }
-    return UnsafeMutableRawBufferPointer(start: storage.base + start + filled, count: min(limit, length - filled))
+    return UnsafeMutableRawBufferPointer(start: storage.base + start + filled, count: min(limit, capacity - filled))
   }
 
   /// Consumes as much as possible from the front of `bytes`. Checks the size before allocating memory, and the budget
   /// again as data arrives, because many messages may have started at the same time.
   mutating func take(
-    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, usesMemoryBudget: Bool = true,
+    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, memory: MemoryRule = .counted,
     for handler: (any HTTP2StreamHandler)? = nil
   ) -> Step {
     if prefixCount < 5 {
@@ -60,18 +72,19 @@ struct MessageAssembler {
         prefixCount += 1
         bytes = UnsafeRawBufferPointer(rebasing: bytes.dropFirst())
       }
-      if let refusal = begin(messageBytesMax, usesMemoryBudget) { return .refused(refusal) }
-      if length >= MessageMemory.placeableBytesMin, let storage,
+      if let refusal = begin(messageBytesMax, memory) { return .refused(refusal) }
+      if capacity >= MessageMemory.placeableBytesMin, let storage,
         let offset = handler?.pageOffset(forMessageStarting: bytes)
       {
         start = (offset &- Int(bitPattern: storage.base)) & (MessageMemory.pageBytes - 1)
       }
     }
     let count = min(length - filled, bytes.count)
+    if filled + count > capacity { takeMemory() }
     if count > 0, let storage, let source = bytes.baseAddress {
       let place = storage.base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
-      if length >= MessageMemory.pooledBytesMin, usesMemoryBudget {
+      if length >= MessageMemory.pooledBytesMin, memory != .uncounted {
         guard MemoryBudget.received.hasRoom(for: count) else { return .refused(.overBudget(announced: length)) }
         MessageMemory.shared.charge(storage, count)
       }
@@ -85,23 +98,40 @@ struct MessageAssembler {
     return .message(message, isCompressed: isCompressed)
   }
 
-  private mutating func begin(_ messageBytesMax: Int, _ usesMemoryBudget: Bool) -> MessageRefusal? {
+  /// Moves the beginning of a message to memory for all of it, unless it is there already.
+  mutating func takeMemory() {
+    guard capacity < length, let beginning = storage else { return }
+    let whole = announcedStorage()
+    whole.base.copyMemory(from: beginning.base, byteCount: filled)
+    MessageMemory.shared.charge(whole, filled)
+    (storage, capacity) = (whole, length)
+  }
+
+  private mutating func begin(_ messageBytesMax: Int, _ memory: MemoryRule) -> MessageRefusal? {
     let flag = prefix >> 32
     length = Int(prefix & 0xffff_ffff)
-    (start, filled) = (0, 0)
+    (start, filled, capacity) = (0, 0, length)
     guard flag <= 1 else { return .malformed("a message begins with flag \(flag); only 0 and 1 exist") }
     guard length <= messageBytesMax else { return .tooLarge(announced: length, limit: messageBytesMax) }
     guard length >= MessageMemory.pooledBytesMin else {
       if length > 0 { storage = small.storage(for: length) }
       return nil
     }
-    guard !usesMemoryBudget || MemoryBudget.received.hasRoom(for: length) else { return .overBudget(announced: length) }
+    guard memory == .uncounted || MemoryBudget.received.hasRoom(for: length) else {
+      return .overBudget(announced: length)
+    }
+    if memory == .countedInTurn { capacity = min(length, WindowTurns.narrowBytes) }
+    storage =
+      memory == .uncounted || capacity < length ? MessageMemory.shared.storage(for: capacity) : announcedStorage()
+    return nil
+  }
+
+  /// Memory for the whole message, which counts as announced until `reset`.
+  private mutating func announcedStorage() -> ByteStorage {
     let memory = MessageMemory.shared.storage(for: length)
-    storage = memory
-    guard usesMemoryBudget else { return nil }
     if !MemoryBudget.announced.hasRoom(for: length) { MessageMemory.releasePages(of: memory) }
     announcedBytes = length
     MemoryBudget.announced.add(length)
-    return nil
+    return memory
   }
 }

@@ -8,7 +8,7 @@ final class MemoryBudget: Sendable {
   /// Received messages, from their first byte until the last reference is released. When this is used up, large messages
   /// are refused; small ones are still accepted.
   static let received = MemoryBudget(bytesMax: 256 << 20)
-  /// The sizes of the large messages that have begun to arrive, which `received` counts only as they do. When this is used
+  /// The memory taken for large messages that are arriving, which `received` counts only as they do. When this is used
   /// up, further ones get memory without pages: five bytes must not tie up megabytes.
   static let announced = MemoryBudget(bytesMax: 128 << 20)
   /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that

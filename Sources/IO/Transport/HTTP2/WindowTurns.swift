@@ -2,7 +2,7 @@
 ///
 /// Many clients interleave the frames of their calls. Hundreds of large requests then take their memory at once, and none
 /// can be handled before nearly all are complete. So the streams of such a connection begin with a narrow flow-control
-/// window, and get the usual one in turns.
+/// window, and get the usual one and their memory in turns.
 struct WindowTurns {
   /// The window with which streams begin.
   enum Phase {
@@ -15,21 +15,47 @@ struct WindowTurns {
   /// Small requests fit into it, and never wait.
   static let narrowBytes = 32 << 10
   /// How much of a connection's requests may be on its way.
-  static let missingBytesMax = 8 << 20
+  private static let missingBytesMax = 8 << 20
   private static let turnsMax = 128
 
-  var phase = Phase.wide
+  private(set) var phase = Phase.wide
   /// Oldest first.
   private var waiting: [HTTP2Stream] = []
   private var arriving: [HTTP2Stream] = []
 
-  /// Queues a stream that is using up its narrow window. Returns true if it needs no turn, and may be widened at once.
+  /// True while so many large messages are arriving in the process that each connection gets only one turn.
+  private static var isMemoryShort: Bool { MemoryBudget.announced.isGettingShort }
+
+  // MARK: Phases
+
+  /// A large request has begun among `streams`. Returns true if the peer must be told of narrow windows.
+  mutating func narrowIfCrowded(_ streams: [HTTP2Stream]) -> Bool {
+    guard Self.isMemoryShort, streams.count(where: { $0.missingBytesOfFirstMessage > 0 }) > 1 else { return false }
+    phase = .narrowing
+    return true
+  }
+
+  /// The peer has acknowledged narrow windows.
+  mutating func narrowed() { phase = .narrow }
+
+  /// Returns true if turns are no longer needed, and the peer must be told of wide windows.
+  mutating func widenIfCalm() -> Bool {
+    guard phase == .narrow, waiting.isEmpty, !Self.isMemoryShort else { return false }
+    self = WindowTurns()
+    return true
+  }
+
+  // MARK: Turns
+
+  /// Queues a stream whose first message outgrows its narrow window. Returns true if the stream is using that up with
+  /// later messages, and may be widened at once.
   mutating func dataReceived(on stream: HTTP2Stream) -> Bool {
     guard !stream.wantsWideWindow, stream.receivedBytes >= Self.narrowBytes / 2 else { return false }
+    let missingBytes = stream.missingBytesOfFirstMessage
+    guard missingBytes == 0 || stream.receivedBytes + missingBytes > Self.narrowBytes else { return false }
     stream.wantsWideWindow = true
-    guard stream.missingBytesOfFirstMessage > 0 else { return true }
-    waiting.append(stream)
-    return false
+    if missingBytes > 0 { waiting.append(stream) }
+    return missingBytes == 0
   }
 
   /// Forgets a stream that has ended.
@@ -38,19 +64,17 @@ struct WindowTurns {
     arriving.removeAll { $0 === stream }
   }
 
-  /// The next stream whose window may be widened now.
+  /// The next stream whose window may be widened now. It has taken its memory.
   mutating func next() -> HTTP2Stream? {
     guard !waiting.isEmpty else { return nil }
     arriving.removeAll { $0.missingBytesOfFirstMessage == 0 }
-    // Many connections may be crowded.
-    let countMax = MemoryBudget.received.isGettingShort ? 1 : Self.turnsMax
-    guard arriving.count < countMax, Self.missingBytes(of: arriving) < Self.missingBytesMax else { return nil }
-    arriving.append(waiting.removeFirst())
-    return arriving.last
-  }
-
-  /// How much of the streams' first messages has been announced, but not received.
-  static func missingBytes(of streams: [HTTP2Stream]) -> Int {
-    streams.reduce(0) { $0 + $1.missingBytesOfFirstMessage }
+    let missingBytes = arriving.reduce(0) { $0 + $1.missingBytesOfFirstMessage }
+    guard arriving.count < (Self.isMemoryShort ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
+      return nil
+    }
+    let stream = waiting.removeFirst()
+    stream.takeMessageMemory()
+    arriving.append(stream)
+    return stream
   }
 }

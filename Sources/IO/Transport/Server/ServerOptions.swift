@@ -10,7 +10,7 @@ public struct ServerOptions: Sendable {
   public var streamsMax = 1000
   /// The flow-control window of a call in bytes.
   public var streamWindowBytes = 4 << 20
-  /// The flow-control window of a connection in bytes.
+  /// The flow-control window of a node's connection in bytes. A client's grows from 1 to 8 MiB, but no further than this.
   public var connectionWindowBytes = 64 << 20
   /// The number of queued response bytes above which a call is not writable.
   public var writableMarkBytes = 512 << 10

@@ -30,10 +30,10 @@ struct WriteThrottle: Sendable {
     self.init(of: partition)
   }
 
-  /// True at half of the limit, which leaves room for writes in flight. Earlier if all disks together take much memory.
-  /// Nobody waits for a disk that hangs.
+  /// True at half of the limit, which leaves room for writes in flight. Earlier if those would take that room, or if
+  /// all disks together take much memory. Nobody waits for a disk that hangs.
   var mustWait: Bool {
-    backlog.bytes >= (CallContext.isMemoryGettingShort ? Self.backlogBytesMin : bytesMax / 2)
-      && !health.isHanging(folder)
+    let isEarly = CallContext.isMuchArriving || CallContext.isMemoryGettingShort
+    return backlog.bytes >= (isEarly ? Self.backlogBytesMin : bytesMax / 2) && !health.isHanging(folder)
   }
 }
