@@ -36,7 +36,8 @@ struct ProducerIntake {
   private var failure: NewswireError?
   /// What further records are refused with; nil while they are accepted.
   private(set) var refusal: NewswireError?
-  var isClosed: Bool { refusal != nil }
+  /// True once there is a `refusal`, which would be copied to find that out for each record.
+  private(set) var isClosed = false
   private(set) var flushes = FlushTracker()
   private var flushers: [FlushTracker.Ticket: Flusher] = [:]
   /// For each partition, the number after its last settled record.
@@ -105,5 +106,5 @@ struct ProducerIntake {
   }
 
   /// Stops accepting records.
-  mutating func close(with refusal: NewswireError) { if !isClosed { self.refusal = refusal } }
+  mutating func close(with refusal: NewswireError) { if !isClosed { (self.refusal, isClosed) = (refusal, true) } }
 }
