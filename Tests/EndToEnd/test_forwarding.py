@@ -245,22 +245,21 @@ def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster,
     reading.cancel()
 
 
-def test_plain_records_for_a_leader_that_hangs_count_towards_the_budget(cluster, name):
+def test_plain_records_for_a_leader_that_hangs_count_towards_the_budget_and_hold_up_their_caller(cluster, name):
     cluster.create_topic(name, on=[3])
     write(cluster, name, 0, b"first")
     request = broker.ProduceRequest(topic=name, partition=0, records=[types.Record(value=bytes(900_000))] * 4)
     stub = cluster.broker()
+    before = cluster.metric("newswire_broker_produce_requests_total")
     suspend(cluster.pid("broker-3"))
     try:
-        calls = []
-        for _ in range(50):
-            calls.append(stub.Produce.future(request, timeout=30))
-            time.sleep(0.02)
-        until("a refusal", lambda: any(call.done() for call in calls), 6)
-        assert {call.code() for call in calls if call.done()} == {grpc.StatusCode.RESOURCE_EXHAUSTED}
+        calls = [stub.Produce.future(request, timeout=30) for _ in range(50)]
+        time.sleep(2)
+        # Half of the budget holds 19 of them.
+        assert cluster.metric("newswire_broker_produce_requests_total") - before < 35
     finally:
         os.kill(cluster.pid("broker-3"), signal.SIGCONT)
-    until("all calls have ended", lambda: all(call.done() for call in calls))
+    assert grpc.StatusCode.RESOURCE_EXHAUSTED not in {call.code() for call in calls}
     stub.Produce(request, timeout=30)
 
 

@@ -7,7 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from Harness import nghttp
+from Harness import kafka, nghttp
+from Harness.admin import active
 from Harness.cluster import Cluster, peak_bytes, programs, resident_bytes, status_bytes, until
 from Harness.records import is_written
 from Harness.stubs import broker, types
@@ -88,11 +89,18 @@ def test_more_large_calls_at_once_than_fit_into_memory_are_all_written(tmp_path,
         assert sum(map(is_written, call(cluster, request("written", 10, 100_000), 400))) == 400
 
 
-@pytest.mark.parametrize(("connections", "calls"), [(16, 32), (64, 8)])
-def test_many_connections_with_large_calls_stay_within_the_bound(tmp_path, connections, calls):
-    with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
-        cluster.create_topic("written", 6)
-        _, responses = nghttp.call(cluster, 1, "Produce", [request("written", 10, 100_000)], calls, connections)
+@pytest.mark.parametrize(
+    ("replicas", "connections", "calls"),
+    [([1], 16, 32), ([1], 64, 8), ([1, 2, 3], 16, 32), ([2, 1, 3], 16, 32)],
+    ids=["many calls", "many connections", "waiting for followers", "waiting for the leader"],
+)
+def test_many_connections_with_large_calls_are_slowed_down_within_the_bound(tmp_path, replicas, connections, calls):
+    batch = kafka.encode([kafka.Record(os.urandom(100_000))] * 10)
+    message = broker.ProduceRequest(topic="written", partition=0, batches=batch)
+    with Cluster(tmp_path, "--brokers", str(len(replicas)), "--no-restart") as cluster:
+        until("all brokers", lambda: len(active(cluster)) == len(replicas))
+        cluster.create_topic("written", on=replicas)
+        _, responses = nghttp.call(cluster, 1, "Produce", [message], calls, connections)
         assert sum(map(is_written, responses)) == connections * calls
         pid = cluster.pid("broker-1")
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6

@@ -55,7 +55,9 @@ public struct CallContext: Sendable {
   public var hasRoomForLarge: Bool { MemoryBudget.queued.hasRoom(for: 0) }
   /// False while received messages take up half of their memory. The rest is for requests, not for what only passes
   /// through to a caller.
-  public var hasRoomToForward: Bool { MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
+  public var hasRoomToForward: Bool { !Self.isMemoryShort }
+  /// True while received messages take up more than half of their memory.
+  public static var isMemoryShort: Bool { !MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
   /// True while received messages take up a quarter of their memory, so that callers should be slowed down.
   public static var isMemoryGettingShort: Bool { MemoryBudget.received.isGettingShort }
   /// True while the large messages that have begun to arrive in the process add up to 32 MiB or more.

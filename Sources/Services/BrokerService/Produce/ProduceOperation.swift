@@ -134,9 +134,20 @@ final class ProduceOperation {
       deadline = arrived + patience
       waitingNumber = lane.await(self)
       try plan(request, topic)
+      if mustSaveMemory, request.batches.count + request.records.sizeMax >= WriteThrottle.writeBytesMin {
+        context.pauseConnection { [self] in mustSaveMemory }
+      }
     } catch {
       finish(.failure(error))
     }
+  }
+
+  /// True while the caller has to wait for the answer before it sends more. Requests keep their memory for as long as
+  /// followers or another leader take, and further ones would be refused. Ordered requests are their stream's business.
+  private var mustSaveMemory: Bool {
+    guard CallContext.isMemoryShort, acks != .none, isAwaited else { return false }
+    if case .stream = caller { return false }
+    return true
   }
 
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
@@ -488,7 +499,9 @@ final class ProduceOperation {
 }
 
 extension ProduceOperation: AppendCaller, AwaitedProduce {
-  func slowDown(to pace: WriteThrottle) { if isAwaited { context.pauseConnection { pace.mustWait } } }
+  func slowDown(to pace: WriteThrottle) {
+    if isAwaited { context.pauseConnection { [self] in pace.mustWait || mustSaveMemory } }
+  }
 }
 
 extension ProduceOperation {
