@@ -90,12 +90,12 @@ def test_more_large_calls_at_once_than_fit_into_memory_are_all_written(tmp_path,
 
 
 @pytest.mark.parametrize(
-    ("replicas", "connections", "calls"),
-    [([1], 16, 32), ([1], 64, 8), ([1, 2, 3], 16, 32), ([2, 1, 3], 16, 32)],
+    ("replicas", "connections", "calls", "size"),
+    [([1], 4, 1000, 100_000), ([1], 64, 8, 10**6), ([1, 2, 3], 16, 32, 10**6), ([2, 1, 3], 16, 32, 10**6)],
     ids=["many calls", "many connections", "waiting for followers", "waiting for the leader"],
 )
-def test_many_connections_with_large_calls_are_slowed_down_within_the_bound(tmp_path, replicas, connections, calls):
-    batch = kafka.encode([kafka.Record(os.urandom(100_000))] * 10)
+def test_many_connections_with_large_calls_are_slowed_down_within_the_bound(tmp_path, replicas, connections, calls, size):
+    batch = kafka.encode([kafka.Record(os.urandom(size // 10))] * 10)
     message = broker.ProduceRequest(topic="written", partition=0, batches=batch)
     with Cluster(tmp_path, "--brokers", str(len(replicas)), "--no-restart") as cluster:
         until("all brokers", lambda: len(active(cluster)) == len(replicas))

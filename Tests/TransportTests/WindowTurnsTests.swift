@@ -70,6 +70,16 @@ struct WindowTurnsTests {
     }
   }
 
+  @Test("take little memory for what was sent before their client heard of turns")
+  func early() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      for _ in 0..<200 { try pair.open().stream.send(raw: .init([0, 0, 16, 0, 0] + Self.large[..<10_000])) }
+      pair.pump()
+      #expect(MemoryBudget.announced.heldBytes < 40 << 20)
+    }
+  }
+
   @Test("take their memory only when it is their turn")
   func memory() async {
     await #expect(processExitsWith: .success) {
@@ -104,7 +114,9 @@ struct WindowTurnsTests {
       let pair = Self.connect()
       _ = try Self.stall(40, on: pair)
       let stream = try pair.open().stream
-      stream.send(Array(Self.large[..<20_000]))
+      stream.send(raw: .init([0, 0, 0, 15, 0] + Self.large[..<3000]))
+      pair.pump()
+      stream.send(raw: .init(Array(Self.large[3000..<(15 << 8)])))
       stream.send(Self.large)
       pair.pump()
       #expect(pair.server.requests[40].handler.messages.count == 2)

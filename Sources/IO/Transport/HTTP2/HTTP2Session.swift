@@ -456,7 +456,7 @@ extension HTTP2Session {
     let isFirst = stream.receivedBytes == 0
     stream.dataReceived(bytes)
     switch turns.phase {
-    case .wide: if isFirst, stream.missingBytesOfFirstMessage > WindowTurns.narrowBytes { narrowWindowsIfCrowded() }
+    case .wide: if isFirst, WindowTurns.needsTurn(stream) { narrowWindowsIfCrowded() }
     case .narrowing: break
     case .narrow: if turns.dataReceived(on: stream) { widenWindow(of: stream) }
     }

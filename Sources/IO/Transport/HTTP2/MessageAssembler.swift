@@ -8,7 +8,7 @@ struct MessageAssembler {
     case uncounted
     /// At once, if the budget has room.
     case counted
-    /// Likewise, but only for its beginning, until `takeMemory` is called or more arrives.
+    /// Likewise, but only as it arrives, until `takeMemory` is called.
     case countedInTurn
   }
 
@@ -80,7 +80,7 @@ struct MessageAssembler {
       }
     }
     let count = min(length - filled, bytes.count)
-    if filled + count > capacity { takeMemory() }
+    if filled + count > capacity { grow(to: min(max(filled + count, 2 * capacity), length)) }
     if count > 0, let storage, let source = bytes.baseAddress {
       let place = storage.base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
@@ -99,12 +99,14 @@ struct MessageAssembler {
   }
 
   /// Moves the beginning of a message to memory for all of it, unless it is there already.
-  mutating func takeMemory() {
-    guard capacity < length, let beginning = storage else { return }
-    let whole = announcedStorage()
-    whole.base.copyMemory(from: beginning.base, byteCount: filled)
-    MessageMemory.shared.charge(whole, filled)
-    (storage, capacity) = (whole, length)
+  mutating func takeMemory() { if capacity < length { grow(to: length) } }
+
+  private mutating func grow(to bytes: Int) {
+    guard let beginning = storage else { return }
+    let larger = countedStorage(bytes)
+    larger.base.copyMemory(from: beginning.base, byteCount: filled)
+    MessageMemory.shared.charge(larger, filled)
+    (storage, capacity) = (larger, bytes)
   }
 
   private mutating func begin(_ messageBytesMax: Int, _ memory: MemoryRule) -> MessageRefusal? {
@@ -121,14 +123,14 @@ struct MessageAssembler {
       return .overBudget(announced: length)
     }
     if memory == .countedInTurn { capacity = min(length, WindowTurns.narrowBytes) }
-    storage =
-      memory == .uncounted || capacity < length ? MessageMemory.shared.storage(for: capacity) : announcedStorage()
+    storage = memory == .uncounted ? MessageMemory.shared.storage(for: length) : countedStorage(capacity)
     return nil
   }
 
-  /// Memory for the whole message, which counts as announced until `reset`.
-  private mutating func announcedStorage() -> ByteStorage {
-    let memory = MessageMemory.shared.storage(for: length)
+  /// Memory for the message's first `bytes`. That for all of it counts as announced until `reset`.
+  private mutating func countedStorage(_ bytes: Int) -> ByteStorage {
+    let memory = MessageMemory.shared.storage(for: bytes)
+    guard bytes == length else { return memory }
     if !MemoryBudget.announced.hasRoom(for: length) { MessageMemory.releasePages(of: memory) }
     announcedBytes = length
     MemoryBudget.announced.add(length)

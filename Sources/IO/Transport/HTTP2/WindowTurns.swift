@@ -12,8 +12,8 @@ struct WindowTurns {
     case narrow
   }
 
-  /// Small requests fit into it, and never wait.
-  static let narrowBytes = 32 << 10
+  /// Small requests fit into it, and never wait. Each of thousands of waiting streams holds this much.
+  static let narrowBytes = MessageMemory.pooledBytesMin
   /// How much of a connection's requests may be on its way.
   private static let missingBytesMax = 8 << 20
   private static let turnsMax = 128
@@ -24,13 +24,19 @@ struct WindowTurns {
   private var arriving: [HTTP2Stream] = []
 
   /// True while so many large messages are arriving in the process that each connection gets only one turn.
-  private static var isMemoryShort: Bool { MemoryBudget.announced.isGettingShort }
+  private static var isMuchArriving: Bool { MemoryBudget.announced.isGettingShort }
+
+  /// True if the stream's first message is incomplete, and does not fit into a narrow window.
+  static func needsTurn(_ stream: HTTP2Stream) -> Bool {
+    let missingBytes = stream.missingBytesOfFirstMessage
+    return missingBytes > 0 && stream.receivedBytes + missingBytes > narrowBytes
+  }
 
   // MARK: Phases
 
   /// A large request has begun among `streams`. Returns true if the peer must be told of narrow windows.
   mutating func narrowIfCrowded(_ streams: [HTTP2Stream]) -> Bool {
-    guard Self.isMemoryShort, streams.count(where: { $0.missingBytesOfFirstMessage > 0 }) > 1 else { return false }
+    guard Self.isMuchArriving, streams.count(where: Self.needsTurn) > 1 else { return false }
     phase = .narrowing
     return true
   }
@@ -40,7 +46,7 @@ struct WindowTurns {
 
   /// Returns true if turns are no longer needed, and the peer must be told of wide windows.
   mutating func widenIfCalm() -> Bool {
-    guard phase == .narrow, waiting.isEmpty, !Self.isMemoryShort else { return false }
+    guard phase == .narrow, waiting.isEmpty, !Self.isMuchArriving else { return false }
     self = WindowTurns()
     return true
   }
@@ -51,11 +57,11 @@ struct WindowTurns {
   /// later messages, and may be widened at once.
   mutating func dataReceived(on stream: HTTP2Stream) -> Bool {
     guard !stream.wantsWideWindow, stream.receivedBytes >= Self.narrowBytes / 2 else { return false }
-    let missingBytes = stream.missingBytesOfFirstMessage
-    guard missingBytes == 0 || stream.receivedBytes + missingBytes > Self.narrowBytes else { return false }
+    let isPastFirst = stream.missingBytesOfFirstMessage == 0
+    guard isPastFirst || Self.needsTurn(stream) else { return false }
     stream.wantsWideWindow = true
-    if missingBytes > 0 { waiting.append(stream) }
-    return missingBytes == 0
+    if !isPastFirst { waiting.append(stream) }
+    return isPastFirst
   }
 
   /// Forgets a stream that has ended.
@@ -69,7 +75,7 @@ struct WindowTurns {
     guard !waiting.isEmpty else { return nil }
     arriving.removeAll { $0.missingBytesOfFirstMessage == 0 }
     let missingBytes = arriving.reduce(0) { $0 + $1.missingBytesOfFirstMessage }
-    guard arriving.count < (Self.isMemoryShort ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
+    guard arriving.count < (Self.isMuchArriving ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
       return nil
     }
     let stream = waiting.removeFirst()

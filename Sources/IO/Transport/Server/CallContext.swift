@@ -60,7 +60,7 @@ public struct CallContext: Sendable {
   public static var isMemoryShort: Bool { !MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
   /// True while received messages take up a quarter of their memory, so that callers should be slowed down.
   public static var isMemoryGettingShort: Bool { MemoryBudget.received.isGettingShort }
-  /// True while the large messages that have begun to arrive in the process add up to 32 MiB or more.
+  /// True while the large messages that have begun to arrive in the process will take a quarter of their memory.
   public static var isMuchArriving: Bool { MemoryBudget.announced.isGettingShort }
   /// Adds to the memory that counts as used by received messages, for copies that outlive them. Subtracts if negative.
   public static func countAsReceived(_ bytes: Int) { MemoryBudget.received.add(bytes) }

@@ -60,7 +60,7 @@ public final class Server: Sendable {
     parts = group.loops.enumerated().map { index, loop in
       LoopBound(ServerLoop(loop: loop, number: index, shared: shared), on: loop)
     }
-    MemoryBudget.received.setLimit(options.receivedBytesMax)
+    for budget in [MemoryBudget.received, .announced] { budget.setLimit(options.receivedBytesMax) }
   }
 
   /// The number of connections.
