@@ -7,7 +7,7 @@ import time
 import grpc
 import pytest
 
-from Harness import kafka
+from Harness import kafka, nghttp
 from Harness.cluster import Cluster, until
 from Harness.records import Numbered
 from Harness.stubs import broker
@@ -62,7 +62,8 @@ def test_a_later_retry_is_cut_into_the_same_batches(cluster):
 def test_a_request_without_room_to_wait_is_not_told_of_a_gap(cluster, producer):
     producer.send(producer.next(b"first"))
     overtaken, *others = (producer.next(b"value", unordered=True) for _ in range(100))
-    answers = cluster.broker().ProduceStream(iter([*others, overtaken]), timeout=30)
+    # All at once: on a busy machine, Python takes longer to send them than the first one may wait.
+    _, answers = nghttp.call(cluster, 1, "ProduceStream", [*others, overtaken])
     assert {answer.error.reason for answer in answers} == {"", "RESOURCE_EXHAUSTED"}
 
 
