@@ -148,12 +148,10 @@ private final class ProducerAtWork: Sendable {
 
   /// Sends records as fast as the producer accepts them.
   func run(_ records: Int64, until end: Instant) async throws {
-    let perClockReading = max(1, min(256, (256 << 10) / values[0].count))
-    for first in stride(from: 0, to: records, by: perClockReading) {
-      if monotonicNow() > end { break }
-      for number in first..<first + min(Int64(perClockReading), records - first) where try !tryEnqueue(number) {
-        try await producer.enqueue(record(number))
-      }
+    let perClockReading = Int64(max(1, min(256, (256 << 10) / values[0].count)))
+    for number in 0..<records {
+      if number % perClockReading == 0, monotonicNow() > end { break }
+      if try !tryEnqueue(number) { try await producer.enqueue(record(number)) }
     }
     try await producer.flush()
   }
