@@ -117,7 +117,7 @@ def test_a_compaction_ends_although_retention_deletes_a_segment_every_second(clu
         write_half_a_segment()
     until("the log is full", lambda: write_on().log_start_offset > 0)
     assert cluster.run("topics", "alter", "both", "-c", "min.compaction.lag.ms=0", "-c", "min.cleanable.dirty.ratio=0").returncode == 0
-    start = until("a whole pass", partly_clean, 60).log_start_offset
+    start = until("a whole pass", partly_clean).log_start_offset
     until("retention has its turn", lambda: write_on().log_start_offset > start)
 
 
