@@ -1,15 +1,18 @@
 """A broker takes under 200 MB with a mix of loads, and under 30 MB afterwards, while its clients stay connected."""
 
+import contextlib
 import os
+import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import grpc
 import pytest
 
 from Harness import kafka, nghttp
 from Harness.admin import active
-from Harness.cluster import Cluster, peak_bytes, programs, resident_bytes, status_bytes, until
+from Harness.cluster import Cluster, peak_bytes, programs, resident_bytes, status_bytes, suspend, until
 from Harness.records import is_written
 from Harness.stubs import broker, types
 
@@ -87,6 +90,49 @@ def test_more_large_calls_at_once_than_fit_into_memory_are_all_written(tmp_path,
     with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
         cluster.create_topic("written", 6)
         assert sum(map(is_written, call(cluster, request("written", 10, 100_000), 400))) == 400
+
+
+@contextlib.contextmanager
+def crowd(folder, count):
+    """A cluster of two brokers with little memory, which may hang for a while, and connected clients of the first."""
+    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "64MiB", "NEWSWIRE_BROKERS_LEASE": "60s"}
+    with Cluster(folder, "--brokers", "2", "--no-restart", environment=environment) as cluster, contextlib.ExitStack() as stack:
+        until("both brokers", lambda: len(active(cluster)) == 2)
+        channels = [stack.enter_context(cluster.connect()) for _ in range(count)]
+        for channel in channels:
+            grpc.channel_ready_future(channel).result(30)
+        yield cluster, [type(cluster.broker())(channel) for channel in channels]
+
+
+@contextlib.contextmanager
+def hanging(pid):
+    suspend(pid)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
+def test_more_connections_than_fit_into_memory_begin_a_large_call_together(tmp_path):
+    message = request("written", 10, 100_000)
+    with crowd(tmp_path, 200) as (cluster, clients):
+        cluster.create_topic("written", on=[1])
+        with hanging(cluster.pid("broker-1")):
+            calls = [client.Produce.future(message, timeout=120) for client in clients]
+        assert all(is_written(call.result()) for call in calls)
+
+
+@pytest.mark.parametrize("unordered", [False, True])
+def test_more_connections_than_fit_into_memory_wait_for_a_leader_that_hangs(tmp_path, unordered):
+    batch = kafka.encode([kafka.Record(bytes(1_000_000))])
+    message = broker.ProduceRequest(topic="written", partition=0, batches=batch, unordered=unordered)
+    with crowd(tmp_path, 100) as (cluster, clients):
+        cluster.create_topic("written", on=[2])
+        assert is_written(cluster.broker().Produce(message, timeout=30))
+        with hanging(cluster.pid("broker-2")):
+            calls = [client.ProduceStream(iter([message]), timeout=120) for client in clients]
+            time.sleep(1)
+        assert [answer.error.reason for call in calls for answer in call] == [""] * len(clients)
 
 
 @pytest.mark.parametrize(

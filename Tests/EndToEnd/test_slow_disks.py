@@ -1,11 +1,12 @@
 """A disk that is slower than its writers, or stalls for some seconds, costs time and nothing else."""
 
 import os
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from Harness import kafka
+from Harness import kafka, nghttp
 from Harness.admin import active, partitions
 from Harness.cluster import Cluster, until
 from Harness.records import is_written
@@ -37,6 +38,21 @@ def test_writers_that_are_faster_than_the_disk_are_slowed_down_and_not_refused(t
         cluster.create_topic("written", 6)
         with ThreadPoolExecutor(8) as threads:
             assert list(threads.map(write, range(8))) == [100] * 8
+
+
+def test_more_connections_than_the_disk_has_room_for_wait_and_leave_room_for_small_writes(tmp_path):
+    disk = AilingDisk(tmp_path / "broker-1")
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=disk.environment) as cluster:
+        cluster.create_topic("written")
+        small = broker.ProduceRequest(topic="written", partition=0, batches=kafka.encode([kafka.Record(b"small")]))
+        large = broker.ProduceRequest(topic="written", partition=0, batches=MEGABYTE)
+        cluster.broker().Produce(small, timeout=30)
+        disk.stall(STALL_SECONDS)
+        with ThreadPoolExecutor(1) as threads:
+            crowd = threads.submit(nghttp.call, cluster, 1, "Produce", [large], times=8, connections=64)
+            time.sleep(STALL_SECONDS - 1)
+            assert is_written(cluster.broker().Produce(small, timeout=30))
+            assert sum(map(is_written, crowd.result()[1])) == 8 * 64
 
 
 def test_a_broker_holds_what_the_leader_has_no_room_for_yet(tmp_path):

@@ -1,3 +1,4 @@
+import Model
 import Runtime
 import Testing
 
@@ -96,6 +97,62 @@ struct HTTP2ConnectionTests {
         for _ in 0..<2 { pauses.pause(connection) { isNeeded } }
       })
     #expect(journal.all == ["ready", "pauses", "reads"] + (isNeeded ? [] : ["pauses"]) + ["closed: done"])
+  }
+
+  @Test("a pause lasts while any of its reasons holds")
+  func severalReasons() async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, link, journal in
+        let pauses = ReadPauses(connection.loop, pauseMax: .seconds(60))
+        link.onReading = { if $0 { connection.close("reads") } }
+        pauses.pause(connection) { false }
+        pauses.pause(connection) {
+          journal.add("asked")
+          return journal.all.count < 4
+        }
+      })
+    #expect(journal.all == ["ready", "asked", "asked", "asked", "closed: reads"])
+  }
+
+  @Test("is paused for a large request only while those have to wait")
+  func largeRequests() async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, link, journal in
+        let pauses = ReadPauses(connection.loop, pauseMax: .seconds(60))
+        link.onReading = { if $0 { connection.close("reads") } else { journal.add("pauses") } }
+        pauses.largeRequestIsArriving(on: connection)
+        journal.add("no room")
+        pauses.pauseLargeRequests {
+          journal.add("asked")
+          return journal.all.count < 5
+        }
+        pauses.largeRequestIsArriving(on: connection)
+      })
+    #expect(journal.all == ["ready", "no room", "pauses", "asked", "asked", "closed: reads"])
+  }
+
+  @Test("has its turn until a large request is complete, and holds up others only for a while")
+  func turns() async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, _, journal in
+        var turns = ConnectionTurns(MemoryBudget(bytesMax: 8 << 20))
+        func giveAll(of bytes: Int = 1 << 20, at time: Duration) {
+          journal.add(
+            "\((0..<50).count { _ in turns.give(to: connection, missingBytes: bytes, at: Instant(0) + time) })")
+        }
+        giveAll(at: .zero)
+        giveAll(at: .milliseconds(249))
+        giveAll(at: .milliseconds(250))
+        connection.session.hasTurn = false
+        giveAll(at: .milliseconds(250))
+        giveAll(of: 1, at: .seconds(1))
+        giveAll(of: 9 << 20, at: .seconds(2))
+        connection.close("done")
+      })
+    #expect(journal.all == ["ready", "8", "0", "8", "8", "32", "1", "closed: done"])
   }
 
   @Test("pings its peer during a pause, as it cannot answer the peer's pings")

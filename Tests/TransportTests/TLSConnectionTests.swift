@@ -51,6 +51,7 @@ private final class NarrowLink: ByteLink {
 
 /// The server's application in these tests, which records received data and sends what it is given.
 private final class Carried: TLSConnectionDelegate {
+  let readBytesMax = Int.max
   var received: [UInt8] = []
   var toSend: [UInt8] = []
   var isFinished = false

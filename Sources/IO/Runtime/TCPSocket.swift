@@ -5,12 +5,19 @@ internal import Model
 
 /// Receives a socket's events, on the socket's loop.
 public protocol TCPSocketDelegate: AnyObject {
+  /// The most that the next `received` may bring. At least 1.
+  var readBytesMax: Int { get }
   /// Bytes have arrived. They are in the loop's read buffer and valid only during the call.
   func received(_ bytes: UnsafeMutableRawBufferPointer)
   /// The peer has finished sending, but may still read.
   func readEnded()
   /// The socket is closed, by `close()` if `error` is nil. This is the last call.
   func closed(_ error: RuntimeError?)
+}
+
+extension TCPSocketDelegate {
+  /// As much as the loop's read buffer holds.
+  public var readBytesMax: Int { .max }
 }
 
 /// The result of a write.
@@ -133,7 +140,8 @@ public final class TCPSocket {
   /// Where to read the next bytes. Empty at the end of a turn: libuv then reports ENOBUFS, and comes back after polling.
   fileprivate func room() -> uv_buf_t {
     let isOver = busySince.map { monotonicNow() - $0 > Self.turnMax } ?? false
-    return uvBuffer(loop.readBuffer.baseAddress!, isOver ? 0 : loop.readBuffer.count)
+    let count = isOver ? 0 : min(loop.readBuffer.count, delegate?.readBytesMax ?? .max)
+    return uvBuffer(loop.readBuffer.baseAddress!, count)
   }
 
   fileprivate func read(_ count: Int, _ base: UnsafeMutablePointer<CChar>?) {

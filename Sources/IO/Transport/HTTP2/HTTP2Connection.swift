@@ -7,6 +7,8 @@ protocol HTTP2ConnectionOwner: AnyObject {
   func connectionReady(_ connection: HTTP2Connection)
   /// Server: a request's headers are complete. Must set the stream's handler.
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock, on connection: HTTP2Connection)
+  /// Server: a part of a large message has arrived, and more is to come.
+  func largeRequestIsArriving(on connection: HTTP2Connection)
   /// The peer's SETTINGS have arrived, which may have changed `session.remoteStreamsMax`.
   func settingsChanged(_ connection: HTTP2Connection)
   /// The peer accepts no new streams. Those above `lastStreamID` end as refused.
@@ -15,6 +17,10 @@ protocol HTTP2ConnectionOwner: AnyObject {
   func streamEnded(_ connection: HTTP2Connection)
   /// The connection has closed. This is the last call. `wasReady` is false if `connectionReady` was never called.
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool)
+}
+
+extension HTTP2ConnectionOwner {
+  func largeRequestIsArriving(on connection: HTTP2Connection) {}
 }
 
 /// The times for detecting an unresponsive peer.
@@ -42,6 +48,8 @@ final class HTTP2Connection {
   private static let drainNotice = Duration.seconds(1)
   /// A side that has sent nothing for this long pings a peer that is in the middle of a message.
   private static let silenceMax = Duration.seconds(1)
+  /// A little more than a TLS record, which is enough to see a large request begin.
+  private static let readBytesWithoutTurn = 17 << 10
 
   /// The loop to which the connection belongs.
   let loop: EventLoop
@@ -126,6 +134,9 @@ final class HTTP2Connection {
     connection.close(reason)
   }
 
+  /// True between `pauseReading` and `resumeReading`.
+  var isPaused: Bool { pausesFrom == Instant(.max) }
+
   /// Reads nothing more until `resumeReading`. Returns false if it is paused already, or may not be now.
   func pauseReading() -> Bool {
     guard isReady, !isDraining, loop.now >= pausesFrom else { return false }
@@ -172,6 +183,8 @@ extension HTTP2Connection: TLSConnectionDelegate {
     if session.role == .client, !tls.speaksHTTP2 { close("the server does not speak HTTP/2 (ALPN \"h2\")") }
   }
 
+  var readBytesMax: Int { session.needsTurn ? Self.readBytesWithoutTurn : .max }
+
   var placeForPlaintext: UnsafeMutableRawBufferPointer? { session.placeForData }
 
   func plaintextReceived(_ bytes: UnsafeRawBufferPointer) -> Bool {
@@ -181,7 +194,9 @@ extension HTTP2Connection: TLSConnectionDelegate {
       lastSent = lastReceived
       ping()
     }
-    return session.receive(bytes, at: lastReceived)
+    guard session.receive(bytes, at: lastReceived) else { return false }
+    if session.role == .server, session.missingBytesOfLargeMessage > 0 { owner?.largeRequestIsArriving(on: self) }
+    return true
   }
 
   func fillPlaintext(_ buffer: UnsafeMutableRawBufferPointer) -> Int {

@@ -38,6 +38,8 @@ final class HTTP2Session {
   private(set) var openStreams = 0
   /// True once a GOAWAY has announced that no new streams are accepted.
   private(set) var isDraining = false
+  /// True from `beginTurn` until a large message is complete.
+  var hasTurn = false
   /// What the peer did wrong, if anything.
   private(set) var failure: String?
 
@@ -116,6 +118,9 @@ final class HTTP2Session {
 
   /// True if only a part of a DATA frame has arrived.
   var awaitsData: Bool { isWithinData && incomingData.left > 0 }
+
+  /// What is missing of the large message to which the latest frame belongs; 0 if there is none.
+  var missingBytesOfLargeMessage: Int { stream(incomingData.id)?.missingBytesOfLargeMessage ?? 0 }
 
   /// Where to put the next bytes, if they all belong to the middle of one large message.
   var placeForData: UnsafeMutableRawBufferPointer? {
@@ -294,6 +299,14 @@ final class HTTP2Session {
 
   /// True while large requests have to wait for their turn.
   var takesTurns: Bool { turns.phase != .wide }
+
+  /// True if the peer is a client that needs `beginTurn` for its next large request (`ConnectionTurns`).
+  var needsTurn: Bool { role == .server && !isPeerTrusted && !hasTurn && MemoryPressure.expected > .low }
+
+  func beginTurn() {
+    hasTurn = true
+    if takesTurns { turns.takeMemory() } else { stream(incomingData.id)?.takeMessageMemory() }
+  }
 
   private func narrowWindowsIfCrowded() {
     guard role == .server, !isPeerTrusted, limits.streamWindowBytes > WindowTurns.narrowBytes else { return }

@@ -90,6 +90,7 @@ final class HTTP2Stream {
   var isRemoteEnded: Bool { endHasCome }
   /// How much of the first message is still expected; 0 until its size is known.
   var missingBytesOfFirstMessage: Int { hasReceivedMessage || isDiscarding ? 0 : assembler.missingBytes }
+  var missingBytesOfLargeMessage: Int { assembler.missingBytesOfLargeMessage }
   /// False while too much is queued. After it has been false, the handler's `writable` is called once that changes.
   var isWritable: Bool {
     if case .reset = ending { return false }
@@ -340,8 +341,8 @@ final class HTTP2Stream {
     isDiscarding ? nil : assembler.room(atMost: limit)
   }
 
-  /// Takes the memory for a message that has waited for its turn.
-  func takeMessageMemory() { assembler.takeMemory() }
+  /// Takes the memory for a message that has waited for its turn, unless its connection still has to.
+  func takeMessageMemory() { if session?.needsTurn != true { assembler.takeMemory() } }
 
   func dataReceived(_ bytes: UnsafeRawBufferPointer) {
     uncredited += bytes.count
@@ -354,6 +355,7 @@ final class HTTP2Stream {
         return credit()
       case .message(let message, let isCompressed):
         hasReceivedMessage = true
+        if message.count >= MessageMemory.pooledBytesMin { session?.hasTurn = false }
         deliver(message, isCompressed)
         if rest.isEmpty { return credit() }
       case .refused(let refusal):
@@ -398,7 +400,7 @@ final class HTTP2Stream {
 
   private var memoryRule: MessageAssembler.MemoryRule {
     guard let session, usesMemoryBudget, session.limits.usesMemoryBudget else { return .uncounted }
-    return session.takesTurns && !hasReceivedMessage ? .countedInTurn : .counted
+    return session.takesTurns && !hasReceivedMessage || session.needsTurn ? .countedInTurn : .counted
   }
 
   private func deliver(_ message: ByteSlice, _ isCompressed: Bool) {

@@ -34,6 +34,9 @@ struct MessageAssembler {
   /// How much of the current message has not arrived yet; 0 until its size is known.
   var missingBytes: Int { prefixCount == 5 ? length - filled : 0 }
 
+  /// The same, but 0 for a message that is too small to count against the budget.
+  var missingBytesOfLargeMessage: Int { length >= MessageMemory.pooledBytesMin ? missingBytes : 0 }
+
   /// The result of processing received bytes.
   enum Step {
     /// All bytes were used, but the message is incomplete.
@@ -131,7 +134,7 @@ struct MessageAssembler {
   private mutating func countedStorage(_ bytes: Int) -> ByteStorage {
     let memory = MessageMemory.shared.storage(for: bytes)
     guard bytes == length else { return memory }
-    if !MemoryBudget.announced.hasRoom(for: length) { MessageMemory.releasePages(of: memory) }
+    if MemoryBudget.announced.pressure >= .high { MessageMemory.releasePages(of: memory) }
     announcedBytes = length
     MemoryBudget.announced.add(length)
     return memory

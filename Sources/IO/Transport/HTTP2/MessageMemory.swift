@@ -8,9 +8,11 @@ final class MemoryBudget: Sendable {
   /// Received messages, from their first byte until the last reference is released. When this is used up, large messages
   /// are refused; small ones are still accepted.
   static let received = MemoryBudget(bytesMax: 256 << 20)
-  /// The memory taken for large messages that are arriving, which `received` counts only as they do. When this is used
-  /// up, further ones get memory without pages: five bytes must not tie up megabytes.
+  /// The memory taken for large messages that are arriving, which `received` counts only as they do. From half of
+  /// this on, further ones get memory without pages: five bytes must not tie up megabytes.
   static let announced = MemoryBudget(bytesMax: 128 << 20)
+  /// What is still missing of the large requests whose turn it is (`ConnectionTurns`).
+  static let admitted = MemoryBudget(bytesMax: 16 << 20)
   /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that
   /// it has queued before it may queue more.
   static let queued = MemoryBudget(bytesMax: 64 << 20)
@@ -31,8 +33,8 @@ final class MemoryBudget: Sendable {
     held.load(ordering: .relaxed) + bytes <= limit.load(ordering: .relaxed)
   }
 
-  /// True from a quarter of the limit on.
-  var isGettingShort: Bool { held.load(ordering: .relaxed) >= limit.load(ordering: .relaxed) / 4 }
+  /// How close to the limit that is.
+  var pressure: MemoryPressure { MemoryPressure(heldBytes, of: limit.load(ordering: .relaxed)) }
 
   /// Adds to the bytes in use, or subtracts if negative.
   func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }

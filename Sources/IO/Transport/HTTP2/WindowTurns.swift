@@ -23,8 +23,8 @@ struct WindowTurns {
   private var waiting: [HTTP2Stream] = []
   private var arriving: [HTTP2Stream] = []
 
-  /// True while so many large messages are arriving in the process that each connection gets only one turn.
-  private static var isMuchArriving: Bool { MemoryBudget.announced.isGettingShort }
+  /// True while so many large messages are arriving or waiting in the process that each connection gets only one turn.
+  private static var isMemoryShort: Bool { MemoryPressure.expected > .low }
 
   /// True if the stream's first message is incomplete, and does not fit into a narrow window.
   static func needsTurn(_ stream: HTTP2Stream) -> Bool {
@@ -36,7 +36,7 @@ struct WindowTurns {
 
   /// A large request has begun among `streams`. Returns true if the peer must be told of narrow windows.
   mutating func narrowIfCrowded(_ streams: [HTTP2Stream]) -> Bool {
-    guard Self.isMuchArriving, streams.count(where: Self.needsTurn) > 1 else { return false }
+    guard Self.isMemoryShort, streams.count(where: Self.needsTurn) > 1 else { return false }
     phase = .narrowing
     return true
   }
@@ -46,7 +46,7 @@ struct WindowTurns {
 
   /// Returns true if turns are no longer needed, and the peer must be told of wide windows.
   mutating func widenIfCalm() -> Bool {
-    guard phase == .narrow, waiting.isEmpty, !Self.isMuchArriving else { return false }
+    guard phase == .narrow, waiting.isEmpty, !Self.isMemoryShort else { return false }
     self = WindowTurns()
     return true
   }
@@ -70,12 +70,15 @@ struct WindowTurns {
     arriving.removeAll { $0 === stream }
   }
 
-  /// The next stream whose window may be widened now. It has taken its memory.
+  /// Lets the streams that have been widened take their memory, once their connection need not wait any more.
+  func takeMemory() { for stream in arriving { stream.takeMessageMemory() } }
+
+  /// The next stream whose window may be widened now. It has taken its memory, unless its connection has to wait.
   mutating func next() -> HTTP2Stream? {
     guard !waiting.isEmpty else { return nil }
     arriving.removeAll { $0.missingBytesOfFirstMessage == 0 }
     let missingBytes = arriving.reduce(0) { $0 + $1.missingBytesOfFirstMessage }
-    guard arriving.count < (Self.isMuchArriving ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
+    guard arriving.count < (Self.isMemoryShort ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
       return nil
     }
     let stream = waiting.removeFirst()

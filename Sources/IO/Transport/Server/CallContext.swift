@@ -55,19 +55,17 @@ public struct CallContext: Sendable {
   public var hasRoomForLarge: Bool { MemoryBudget.queued.hasRoom(for: 0) }
   /// False while received messages take up half of their memory. The rest is for requests, not for what only passes
   /// through to a caller.
-  public var hasRoomToForward: Bool { !Self.isMemoryShort }
-  /// True while received messages take up more than half of their memory.
-  public static var isMemoryShort: Bool { !MemoryBudget.received.hasRoom(for: MemoryBudget.received.heldBytes) }
-  /// True while received messages take up a quarter of their memory, so that callers should be slowed down.
-  public static var isMemoryGettingShort: Bool { MemoryBudget.received.isGettingShort }
-  /// True while the large messages that have begun to arrive in the process will take a quarter of their memory.
-  public static var isMuchArriving: Bool { MemoryBudget.announced.isGettingShort }
+  public var hasRoomToForward: Bool { MemoryPressure.received < .high }
   /// Adds to the memory that counts as used by received messages, for copies that outlive them. Subtracts if negative.
   public static func countAsReceived(_ bytes: Int) { MemoryBudget.received.add(bytes) }
   /// Reads nothing from the caller's connection while that `isNeeded`, for at most 10 s. Call it on `loop`. Nodes
   /// are not paused, because they act for many callers.
   public func pauseConnection(while isNeeded: @escaping () -> Bool) {
     if let (server, connection) = facts.pausable { server.value.pause(connection, while: isNeeded) }
+  }
+  /// Likewise pauses every client's connection on `loop` on which a large request begins or continues to arrive.
+  public func pauseLargeRequests(while isNeeded: @escaping () -> Bool) {
+    facts.pausable?.server.value.readPauses.pauseLargeRequests(while: isNeeded)
   }
   /// Adds to the memory that counts as used by responses being made, or subtracts if negative.
   public func reserve(_ bytes: Int) { MemoryBudget.queued.add(bytes) }

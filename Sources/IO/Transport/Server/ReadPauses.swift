@@ -9,9 +9,10 @@ final class ReadPauses {
   private struct Pause {
     let connection: HTTP2Connection
     let since: Instant
-    let isNeeded: () -> Bool
+    /// It is needed while any of these is true.
+    var reasons: [() -> Bool]
     var pingedAt: Instant
-    /// True once it has only had to wait for its turn.
+    /// True once it has only had to wait for others to be resumed.
     var hasHelped = false
   }
 
@@ -23,8 +24,11 @@ final class ReadPauses {
 
   private let loop: EventLoop
   private let pauseMax: Duration
-  /// Oldest first.
+  /// In the order in which they are resumed.
   private var pauses: [Pause] = []
+  private var turns = ConnectionTurns()
+  /// Nil while large requests may arrive.
+  private var reasonAgainstLarge: (() -> Bool)?
   private var timer: LoopTimer?
 
   /// A pause also delays the connection's other calls, so it lasts for at most `pauseMax`. The default outlasts the
@@ -36,30 +40,69 @@ final class ReadPauses {
 
   /// Stops reading from `connection` for as long as that `isNeeded`.
   func pause(_ connection: HTTP2Connection, while isNeeded: @escaping () -> Bool) {
-    guard connection.pauseReading() else { return }
-    pauses.append(Pause(connection: connection, since: loop.now, isNeeded: isNeeded, pingedAt: loop.now))
+    if connection.pauseReading() {
+      let pause = Pause(connection: connection, since: loop.now, reasons: [isNeeded], pingedAt: loop.now)
+      // What has been let in is finished before anything else takes memory.
+      pauses.insert(pause, at: connection.session.hasTurn ? 0 : pauses.count)
+      startChecking()
+    } else if connection.isPaused, let index = pauses.lastIndex(where: { $0.connection === connection }) {
+      pauses[index].reasons.append(isNeeded)
+    }
+  }
+
+  /// Pauses each connection in the middle of its next large request, for as long as that `isNeeded`. Otherwise, a
+  /// connection is paused only after a request, and enough connections would fill any queue.
+  func pauseLargeRequests(while isNeeded: @escaping () -> Bool) {
+    // One is enough. If it ends too early, the next request that gets through brings another.
+    guard reasonAgainstLarge == nil else { return }
+    reasonAgainstLarge = isNeeded
+    startChecking()
+  }
+
+  /// Pauses `connection` if large requests have to wait, or if it is not its turn.
+  func largeRequestIsArriving(on connection: HTTP2Connection) {
+    guard reasonAgainstLarge != nil || connection.session.needsTurn, !connection.isPaused else { return }
+    let isFirst = reasonAgainstLarge == nil && pauses.isEmpty
+    if isFirst, turns.give(to: connection, missingBytes: connection.session.missingBytesOfLargeMessage, at: loop.now) {
+      return startChecking()
+    }
+    pause(connection) { [self] in reasonAgainstLarge != nil }
+  }
+
+  private func startChecking() {
     if timer == nil { timer = loop.schedule(every: Self.checkInterval) { [self] in check() } }
   }
 
   private func check() {
     let now = loop.now
+    if reasonAgainstLarge?() == false { reasonAgainstLarge = nil }
+    turns.removeEnded(at: now)
+    var hasFreeTurn = true
     // A few at a time, because each has requests waiting in its socket.
-    var turnsCount = pauses.count / 32 + 1
+    var resumableCount = pauses.count / 32 + 1
+    func mayResume(_ pause: Pause) -> Bool {
+      let missingBytes = pause.connection.session.missingBytesOfLargeMessage
+      if missingBytes > 0 {
+        hasFreeTurn = hasFreeTurn && turns.give(to: pause.connection, missingBytes: missingBytes, at: now)
+        return hasFreeTurn
+      }
+      resumableCount -= 1
+      return resumableCount >= 0
+    }
     pauses = pauses.compactMap { pause in
       guard pause.connection.isReady else { return nil }
       var pause = pause
-      let isNeeded = pause.isNeeded()
+      let isNeeded = pause.reasons.contains { $0() }
       if !isNeeded { pause.hasHelped = true }
       if now - pause.pingedAt >= Self.pingInterval {
         pause.pingedAt = now
         pause.connection.ping()
       }
       let mustEnd = now - pause.since >= pauseMax || pause.connection.isDraining
-      guard mustEnd || !isNeeded && turnsCount > 0 else { return pause }
-      turnsCount -= 1
+      guard mustEnd || !isNeeded && mayResume(pause) else { return pause }
       pause.connection.resumeReading(forAtLeast: pause.hasHelped ? .zero : Self.restAfterFailure)
       return nil
     }
-    if pauses.isEmpty { timer.take()?.cancel() }
+    if pauses.isEmpty, turns.isEmpty, reasonAgainstLarge == nil { timer.take()?.cancel() }
   }
 }

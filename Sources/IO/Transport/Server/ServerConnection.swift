@@ -41,6 +41,10 @@ final class ServerConnection: HTTP2ConnectionOwner {
     return block
   }
 
+  func largeRequestIsArriving(on connection: HTTP2Connection) {
+    if facts.pausable != nil { server.readPauses.largeRequestIsArriving(on: connection) }
+  }
+
   func settingsChanged(_ connection: HTTP2Connection) {}
   func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
   func streamEnded(_ connection: HTTP2Connection) {}

@@ -5,12 +5,12 @@ import Runtime
 final class ServerLoop {
   let requests = MessageDecoder()
   let inflater: Inflater
+  let readPauses: ReadPauses
   private let loop: EventLoop
   private let number: Int
   private let shared: ServerShared
   private var listeners: [(listener: Listener, looks: LoopTimer)] = []
   private var connections: [ObjectIdentifier: HTTP2Connection] = [:]
-  private lazy var readPauses = ReadPauses(loop)
   private var isDraining = false
   private var drained: [() -> Void] = []
 
@@ -19,6 +19,7 @@ final class ServerLoop {
     self.number = number
     self.shared = shared
     inflater = Inflater(loop)
+    readPauses = ReadPauses(loop)
   }
 
   /// Starts listening. Returns the address with its actual port. `look` is called every `LoopChoice.interval`.

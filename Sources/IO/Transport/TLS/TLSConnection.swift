@@ -16,6 +16,8 @@ extension TCPSocket: ByteLink {}
 protocol TLSConnectionDelegate: AnyObject {
   /// The handshake is complete. Without TLS, this is called immediately.
   func connectionSecured()
+  /// The most to read from the socket at once.
+  var readBytesMax: Int { get }
   /// Where to put the next bytes, if that is already known; nil to use the loop's buffer.
   var placeForPlaintext: UnsafeMutableRawBufferPointer? { get }
   /// Processes received bytes. Returns false if no more are wanted.
@@ -132,6 +134,8 @@ final class TLSConnection: TCPSocketDelegate {
   }
 
   // MARK: From the socket
+
+  var readBytesMax: Int { delegate?.readBytesMax ?? .max }
 
   func received(_ bytes: UnsafeMutableRawBufferPointer) {
     hasReceived = true

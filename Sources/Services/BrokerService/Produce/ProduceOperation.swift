@@ -134,21 +134,21 @@ final class ProduceOperation {
       deadline = arrived + patience
       waitingNumber = lane.await(self)
       try plan(request, topic)
-      if mustSaveMemory, request.batches.count + request.records.sizeMax >= WriteThrottle.writeBytesMin {
-        context.pauseConnection { [self] in mustSaveMemory }
-      }
+      if request.recordBytes >= WriteThrottle.writeBytesMin { saveMemory() }
     } catch {
       finish(.failure(error))
     }
   }
 
-  /// True while the caller has to wait for the answer before it sends more. Requests keep their memory for as long as
-  /// followers or another leader take, and further ones would be refused. Ordered requests are their stream's business.
-  private var mustSaveMemory: Bool {
-    guard CallContext.isMemoryShort, acks != .none, isAwaited else { return false }
-    if case .stream = caller { return false }
-    return true
+  /// While memory is short, lets the caller wait for the answer before it sends more, and in the end other callers too.
+  /// Requests keep their memory for as long as followers or another leader take, and further ones would be refused.
+  private func saveMemory() {
+    guard acks != .none, holdsMemory(at: .high) else { return }
+    context.pauseConnection { [self] in holdsMemory(at: .high) }
+    if holdsMemory(at: .critical) { context.pauseLargeRequests { [self] in holdsMemory(at: .critical) } }
   }
+
+  private func holdsMemory(at pressure: MemoryPressure) -> Bool { MemoryPressure.received >= pressure && isAwaited }
 
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
     var keyless = PartitionIndex(0)
@@ -500,7 +500,9 @@ final class ProduceOperation {
 
 extension ProduceOperation: AppendCaller, AwaitedProduce {
   func slowDown(to pace: WriteThrottle) {
-    if isAwaited { context.pauseConnection { [self] in pace.mustWait || mustSaveMemory } }
+    guard isAwaited else { return }
+    context.pauseConnection { pace.mustWait }
+    if pace.isNearlyFull { context.pauseLargeRequests { pace.isNearlyFull } }
   }
 }
 

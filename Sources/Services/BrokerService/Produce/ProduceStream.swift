@@ -182,8 +182,8 @@ final class ProduceStream: StreamHandler, DeferredWork {
   /// While memory is short, lets the caller wait for its answers. Flow control would let a whole window more arrive,
   /// whatever the requests are waiting for, and a message without room ends the stream.
   private func saveMemory() {
-    guard CallContext.isMemoryGettingShort else { return }
-    context.pauseConnection { [self] in CallContext.isMemoryGettingShort && !slots.isEmpty }
+    guard MemoryPressure.received > .low else { return }
+    context.pauseConnection { [self] in MemoryPressure.received > .low && !slots.isEmpty }
   }
 
   // MARK: Out
@@ -247,5 +247,5 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
 extension NewswireV1.ProduceRequest {
   /// The approximate size of the records in memory.
-  fileprivate var recordBytes: Int { batches.count + records.sizeMax }
+  var recordBytes: Int { batches.count + records.sizeMax }
 }
