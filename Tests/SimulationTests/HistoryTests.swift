@@ -57,4 +57,7 @@ struct HistoryTests {
     #expect(Set(report.faults.map(\.kind)) == [.kill, .cut])
     #expect(report.counts[.unsyncedLosses] == 0)
   }
+
+  @Test("sees what the winner of an unclean election writes in place of batches that its full disk has refused")
+  func refusedBatches() { #expect(History(seed: 50_002_447, plan: HistoryPlan()).run().violation == nil) }
 }

@@ -324,7 +324,8 @@ final class BrokerReplica {
     world.checker.watermark(
       place, offset, in: epoch, isLeader: partition.leaderEpoch != nil, at: broker.id,
       storage.batches(from: comparedTo, below: offset))
-    comparedTo = max(comparedTo, offset)
+    // A follower also hears of batches that its full disk has just refused. Others may take their place.
+    comparedTo = max(comparedTo, min(offset, storage.log.logEndOffset))
   }
 }
 
