@@ -1,21 +1,16 @@
 """`newswire consume --group` skips nothing and repeats nothing where it need not."""
 
-import os
 import signal
 import time
 from contextlib import contextmanager
 
-from Harness.cluster import suspend
+from Harness.cluster import hanging
 
 
 @contextmanager
 def paused_groups(cluster):
-    pid = cluster.pid("group-coordinator-1")
-    suspend(pid)
-    try:
+    with hanging(cluster.pid("group-coordinator-1")):
         yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 def read(newswire, topic, *more):

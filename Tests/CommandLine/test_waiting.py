@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from Harness.cluster import Cluster, suspend, until
+from Harness.cluster import Cluster, hanging, suspend, until
 
 
 @pytest.fixture
@@ -73,12 +73,9 @@ def test_a_wait_for_a_drain_ends_when_the_drain_is_cancelled(newswire, begin, to
 def test_a_broker_that_hangs_is_named_and_waited_for_only_once(tmp_path):
     with Cluster(tmp_path, "--brokers", "3", environment={"NEWSWIRE_BROKERS_LEASE": "60s"}) as three:
         three.create_topic("wide", partitions=20, replication_factor=3)
-        suspend(three.pid("broker-3"))
-        try:
+        with hanging(three.pid("broker-3")):
             described, verified = [three.run("partitions", command, "wide", seconds=60) for command in ("describe", "verify")]
             disks = three.run("brokers", "--disks", "--timeout", "8s", seconds=60)
-        finally:
-            os.kill(three.pid("broker-3"), signal.SIGCONT)
     assert described.stdout.count(b"broker 3: does not answer") == 20
     assert verified.returncode == 1 and verified.stdout.count(b"not compared: unreachable") == 20
     assert (disks.stdout.count(b" ok\n"), disks.stdout.count(b"does not answer")) == (2, 1)

@@ -2,7 +2,6 @@
 
 import os
 import shutil
-import signal
 import time
 import uuid
 from pathlib import Path
@@ -12,7 +11,7 @@ import pytest
 
 from Harness import kafka
 from Harness.bombs import MIB
-from Harness.cluster import Cluster, peak_bytes, resident_bytes, suspend, until
+from Harness.cluster import Cluster, hanging, peak_bytes, resident_bytes, until
 from Harness.stubs import broker, types
 
 SETTINGS = {
@@ -76,14 +75,11 @@ def test_nothing_is_removed_by_settings_that_may_have_changed_unheard(cluster, p
         request = broker.FetchRequest(partitions=[broker.FetchPartition(topic="kept", offset=1)])
         return 1 in (record.offset for record in cluster.broker().Fetch(request, timeout=10).partitions[0].records)
 
-    suspend(cluster.pid("coordinator-1"))
-    try:
+    with hanging(cluster.pid("coordinator-1")):
         time.sleep(2.5)
         write(cluster, "kept", [types.Record(key=b"k", value=b"v")] * 2)
         time.sleep(3)
         assert is_kept()
-    finally:
-        os.kill(cluster.pid("coordinator-1"), signal.SIGCONT)
     until("the record is removed", lambda: not is_kept())
 
 

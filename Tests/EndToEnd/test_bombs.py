@@ -2,7 +2,6 @@
 
 import gzip
 import os
-import signal
 import struct
 import threading
 import time
@@ -12,7 +11,7 @@ import pytest
 
 from Harness import kafka
 from Harness.bombs import CODECS, MIB, bomb, record
-from Harness.cluster import Cluster, peak_bytes, suspend
+from Harness.cluster import Cluster, hanging, peak_bytes
 from Harness.records import produce_batches, read_answers
 from Harness.stubs import broker, types
 
@@ -142,12 +141,9 @@ def test_what_is_decompressed_for_good_does_not_pile_up_while_it_waits(tmp_path,
     with Cluster(tmp_path / "data", "--brokers", "2", environment={"NEWSWIRE_LOOPS": "1"}) as cluster:
         cluster.create_topic(name, on=[2], **{"compression.type": "uncompressed"})
         request = broker.ProduceRequest(topic=name, partition=0, batches=bomb("zstd", 1, 1_000_000) * 16)
-        suspend(cluster.pid("broker-2"))
-        try:
+        with hanging(cluster.pid("broker-2")):
             calls = [cluster.broker().Produce.future(request, timeout=5) for _ in range(100)]
             assert grpc.StatusCode.RESOURCE_EXHAUSTED in {call.exception().code() for call in calls}
-        finally:
-            os.kill(cluster.pid("broker-2"), signal.SIGCONT)
         assert peak_bytes(cluster.pid("broker-1")) < 800 * MIB
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from Harness import stubs
 from Harness.admin import active, partition
-from Harness.cluster import Cluster, suspend, until
+from Harness.cluster import Cluster, hanging, until
 from Harness.records import Numbered
 from Harness.stubs import broker, metadata, types
 
@@ -169,12 +169,9 @@ def kill(cluster, topic, leader):
 def stop(cluster, topic, leader):
     """Suspends the leader, like a machine that hangs and resumes long after the others have moved on."""
     process = cluster.pid(f"broker-{leader}")
-    suspend(process)
-    try:
+    with hanging(process):
         until("another leader", lambda: moved(cluster, topic, leader), 30)
         time.sleep(1)
-    finally:
-        os.kill(process, signal.SIGCONT)
     whole(cluster, topic)
 
 
@@ -241,16 +238,13 @@ def test_readers_are_not_misled_by_a_leader_that_does_not_know_its_end_yet(clust
         return cluster.broker(3).Consume(broker.ConsumeRequest(partitions=[where]), timeout=60)
 
     follower = cluster.pid("broker-2")
-    suspend(follower)
-    try:
+    with hanging(follower):
         until("the leader is alone", lambda: list(partition(cluster, name).in_sync_replicas) == [1], 30)
         epoch = partition(cluster, name).leader_epoch
         os.kill(cluster.pid("broker-1"), signal.SIGKILL)
         until("it leads again", lambda: (now := partition(cluster, name)).leader_id == 1 and now.leader_epoch > epoch, 30)
         by_time, at_end = consume(timestamp_ms=2000), consume(offset=3)
         assert not next(at_end).caught_up
-    finally:
-        os.kill(follower, signal.SIGCONT)
     assert next(by_time).next_offset == 3
     assert next(answer for answer in at_end if answer.caught_up).next_offset == 3
     for call in (by_time, at_end):
@@ -267,8 +261,7 @@ def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated
     # All replicas have their logs then.
     stub.Produce(request, timeout=30)
     process = cluster.pid(f"broker-{leader}")
-    suspend(process)
-    try:
+    with hanging(process):
         written = stub.Produce.future(request, timeout=30)
         place = broker.ListOffsetsPartition(topic=replicated, partition=0, latest=True)
         asked = stub.ListOffsets.future(broker.ListOffsetsRequest(partitions=[place]), timeout=30)
@@ -276,8 +269,6 @@ def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated
         # Much sooner than a lost connection is noticed.
         assert asked.result(2.5).partitions[0].offset == 1
         assert stubs.reason(written.exception(2.5)) == "OUTCOME_UNKNOWN"
-    finally:
-        os.kill(process, signal.SIGCONT)
     whole(cluster, replicated)
 
 

@@ -1,8 +1,6 @@
 """A client that knows one broker gets the same answers as from the leaders, although its calls are merged and split."""
 
 import itertools
-import os
-import signal
 import subprocess
 import threading
 import time
@@ -13,7 +11,7 @@ import pytest
 
 from Harness import kafka, stubs
 from Harness.admin import active, command, wait_until_settled
-from Harness.cluster import Cluster, peak_bytes, suspend, until
+from Harness.cluster import Cluster, hanging, peak_bytes, until
 from Harness.stubs import broker, coordinator, metadata, types
 
 PARTITIONS = range(6)
@@ -226,8 +224,7 @@ def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster,
     write(cluster, name, 0, b"first")
     growth = coordinator.TopicAlteration(topic=name, partitions=2, assignments=[dict(partition=1, replicas=[3])])
     about = metadata.DescribeTopicsRequest(topics=[dict(topic=name)])
-    suspend(cluster.pid("broker-3"))
-    try:
+    with hanging(cluster.pid("broker-3")):
         altering = cluster.coordinator().AlterTopics.future(coordinator.AlterTopicsRequest(topics=[growth]), timeout=30)
         until("it is known", lambda: len(cluster.metadata("broker").DescribeTopics(about).topics[0].partitions) == 2)
         request = broker.ProduceRequest(topic=name, partition=1, records=[types.Record(value=b"v")])
@@ -235,8 +232,6 @@ def test_a_new_partition_is_waited_for_if_its_leader_learns_of_it_later(cluster,
         reading = consume(cluster, name)
         listing = cluster.broker().ListOffsets.future(broker.ListOffsetsRequest(partitions=[dict(topic=name, partition=1)]))
         time.sleep(0.05)
-    finally:
-        os.kill(cluster.pid("broker-3"), signal.SIGCONT)
     assert not altering.result().topics[0].HasField("error")
     assert writing.result().partitions[0].base_offset == 0
     assert not listing.result(30).partitions[0].HasField("error")
@@ -251,14 +246,11 @@ def test_plain_records_for_a_leader_that_hangs_count_towards_the_budget_and_hold
     request = broker.ProduceRequest(topic=name, partition=0, records=[types.Record(value=bytes(900_000))] * 4)
     stub = cluster.broker()
     before = cluster.metric("newswire_broker_produce_requests_total")
-    suspend(cluster.pid("broker-3"))
-    try:
+    with hanging(cluster.pid("broker-3")):
         calls = [stub.Produce.future(request, timeout=30) for _ in range(50)]
         time.sleep(2)
         # Half of the budget holds 19 of them.
         assert cluster.metric("newswire_broker_produce_requests_total") - before < 35
-    finally:
-        os.kill(cluster.pid("broker-3"), signal.SIGCONT)
     assert grpc.StatusCode.RESOURCE_EXHAUSTED not in {call.code() for call in calls}
     stub.Produce(request, timeout=30)
 
@@ -269,10 +261,7 @@ def test_a_leader_that_hangs_does_not_keep_a_fetch_from_the_others(cluster, name
     for topic, leader in topics.items():
         cluster.create_topic(topic, on=[leader])
         write(cluster, topic, 0, b"there")
-    suspend(cluster.pid("broker-3"))
-    try:
+    with hanging(cluster.pid("broker-3")):
         request = broker.FetchRequest(partitions=[dict(topic=topic) for topic in topics], max_wait=dict(seconds=wait))
         answer = cluster.broker().Fetch(request, timeout=20)
-    finally:
-        os.kill(cluster.pid("broker-3"), signal.SIGCONT)
     assert [part.error.reason or len(part.records) for part in answer.partitions] == ["LEADER_NOT_AVAILABLE", 1, 1]

@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -12,7 +11,7 @@ import pytest
 
 from Harness import kafka, nghttp
 from Harness.admin import active
-from Harness.cluster import Cluster, peak_bytes, programs, resident_bytes, status_bytes, suspend, until
+from Harness.cluster import Cluster, hanging, peak_bytes, programs, resident_bytes, status_bytes, until
 from Harness.records import is_written
 from Harness.stubs import broker, types
 
@@ -102,15 +101,6 @@ def crowd(folder, count):
         for channel in channels:
             grpc.channel_ready_future(channel).result(30)
         yield cluster, [type(cluster.broker())(channel) for channel in channels]
-
-
-@contextlib.contextmanager
-def hanging(pid):
-    suspend(pid)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 def test_more_connections_than_fit_into_memory_begin_a_large_call_together(tmp_path):

@@ -13,7 +13,7 @@ from google.protobuf.duration_pb2 import Duration
 
 from Harness import stubs
 from Harness.admin import active, command, partitions, wait_until_settled
-from Harness.cluster import Cluster, suspend, until
+from Harness.cluster import Cluster, hanging, suspend, until
 from Harness.records import produce_lines
 
 BROKERS = 4
@@ -246,13 +246,10 @@ def test_fetch_does_not_wait_for_a_leader_that_hangs_if_there_is_something_else_
         )
     places = [stubs.broker.FetchPartition(topic=name, partition=number) for number in range(2)]
     paused = brokers.pid("broker-4")
-    suspend(paused)
-    try:
+    with hanging(paused):
         began = time.monotonic()
         found = brokers.broker().Fetch(stubs.broker.FetchRequest(partitions=places), timeout=20).partitions
         assert 1 < time.monotonic() - began < 10, found
-    finally:
-        os.kill(paused, signal.SIGCONT)
     assert [part.error.reason for part in found] == ["", "LEADER_NOT_AVAILABLE"]
     assert [record.value for record in found[0].records] == [b"0"] and found[1].next_offset == 0
     until("all brokers at work", lambda: len(active(brokers)) == BROKERS)
@@ -328,11 +325,8 @@ def test_an_unclean_election_does_not_pass_over_a_live_broker_that_is_slow(tmp_p
         command(cluster, "partitions", "reassign", f"{name}:0=2,3")
         elect = ("partitions", "elect", "--unclean", name)
         until("a candidate", lambda: b"broker 2 would lead" in cluster.run(*elect).stdout)
-        suspend(cluster.pid("broker-2"))
-        try:
+        with hanging(cluster.pid("broker-2")):
             refused = cluster.run(*elect, "--accept-loss")
-        finally:
-            os.kill(cluster.pid("broker-2"), signal.SIGCONT)
         assert refused.returncode == 1 and b"broker 2 is alive" in refused.stderr, refused
         assert "broker 2 leads" in command(cluster, *elect, "--accept-loss")
 

@@ -12,7 +12,7 @@ import grpc
 import pytest
 
 from Harness import stubs
-from Harness.cluster import Cluster, suspend, until
+from Harness.cluster import Cluster, hanging, until
 from Harness.stubs import broker, coordinator, groups, metadata, types
 from Interop import protos
 
@@ -144,11 +144,8 @@ def test_records_flow_while_the_coordinator_is_away_and_its_topics_are_there_aga
     writer.start()
     try:
         # Its restart is too quick to show much.
-        suspend(cluster.pid("coordinator-1"))
-        try:
+        with hanging(cluster.pid("coordinator-1")):
             until("records flow", lambda count=len(flowing): len(flowing) > count + 10)
-        finally:
-            os.kill(cluster.pid("coordinator-1"), signal.SIGCONT)
         cluster.restart("coordinator-1", how)
         after = again(cluster.metadata().DescribeTopics, request).topics[0]
     finally:
@@ -170,12 +167,9 @@ def test_a_node_that_has_reached_no_coordinator_sends_its_watchers_away(cluster)
             next(watch(metadata.WatchTopicsRequest(), timeout=5, wait_for_ready=True))
         return stubs.reason(caught.value) == "COORDINATOR_NOT_AVAILABLE"
 
-    suspend(cluster.pid("coordinator-1"))
-    try:
+    with hanging(cluster.pid("coordinator-1")):
         cluster.restart("group-coordinator-1")
         until("a refusal", is_sent_away)
-    finally:
-        os.kill(cluster.pid("coordinator-1"), signal.SIGCONT)
 
 
 def test_whoever_watches_hears_that_a_node_stops(cluster):
@@ -201,12 +195,9 @@ def test_whoever_watches_hears_that_a_node_is_out_of_touch_and_back(cluster, rol
     topics = cluster.metadata(role).WatchTopics(request, timeout=30, wait_for_ready=True)
     next(answer for answer in topics if answer.complete and not answer.out_of_touch)
     coordinator_pid = cluster.pid("coordinator-1")
-    suspend(coordinator_pid)
-    try:
+    with hanging(coordinator_pid):
         assert next(answer for answer in topics if answer.out_of_touch).complete
         assert next(cluster.metadata(role).WatchTopics(request, timeout=5)).out_of_touch
-    finally:
-        os.kill(coordinator_pid, signal.SIGCONT)
     assert next(answer for answer in topics if not answer.out_of_touch).complete
     topics.cancel()
 
@@ -286,12 +277,9 @@ def test_a_group_coordinator_that_knows_no_metadata_yet_does_not_deny_that_there
         return caught.value.details()
 
     with Cluster(tmp_path) as own:
-        suspend(own.pid("coordinator-1"))
-        try:
+        with hanging(own.pid("coordinator-1")):
             own.restart("group-coordinator-1")
             until("its refusal", lambda: "has not heard from a coordinator" in refusal(own))
-        finally:
-            os.kill(own.pid("coordinator-1"), signal.SIGCONT)
 
 
 def test_producers_that_begin_together_share_one_block_of_ids(cluster, topic):
@@ -325,16 +313,13 @@ def test_writes_that_were_given_up_do_not_wait_for_a_leader(tmp_path):
 
     with Cluster(tmp_path / "cluster", "--brokers", "2") as cluster:
         cluster.create_topic("away", on=[2])
-        suspend(cluster.pid("broker-2"))
-        try:
+        with hanging(cluster.pid("broker-2")):
             until("no leader", lambda: leader() != 2)
             request = broker.ProduceRequest(topic="away", partition=0, records=[types.Record(value=b"given up")])
             calls = [cluster.broker().Produce.future(request), cluster.broker().ProduceStream(iter([request]))]
             time.sleep(1)
             assert all([call.cancel() for call in calls])
             time.sleep(1)
-        finally:
-            os.kill(cluster.pid("broker-2"), signal.SIGCONT)
         until("the leader", lambda: leader() == 2)
         time.sleep(0.5)
         produce(cluster, "away", b"wanted")

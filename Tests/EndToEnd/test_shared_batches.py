@@ -1,9 +1,7 @@
 """Small produce requests that arrive together share a batch. Each caller still gets the answer for its own records."""
 
 import contextlib
-import os
 import random
-import signal
 import threading
 import time
 from collections import Counter
@@ -13,7 +11,7 @@ import pytest
 
 from Harness import stubs
 from Harness.admin import active, partition
-from Harness.cluster import Cluster, suspend, until
+from Harness.cluster import Cluster, hanging, until
 from Harness.http2 import HEADERS_OF_STREAM, PREFACE, Peer, frame
 from Harness.records import read_answers, record
 from Harness.stubs import broker, types
@@ -42,12 +40,9 @@ def three_brokers(tmp_path):
 @contextlib.contextmanager
 def held(cluster, node="broker-1"):
     """Suspends the broker, so that it finds all calls made meanwhile at once."""
-    suspend(cluster.pid(node))
-    try:
+    with hanging(cluster.pid(node)):
         yield
         time.sleep(0.1)
-    finally:
-        os.kill(cluster.pid(node), signal.SIGCONT)
 
 
 def at_once(cluster, requests):

@@ -111,6 +111,16 @@ def suspend(pid):
     until("the process stops", lambda: not any(map(is_running, Path(f"/proc/{pid}/task").glob("*/status"))))
 
 
+@contextlib.contextmanager
+def hanging(pid):
+    """Suspends a process for a while."""
+    suspend(pid)
+    try:
+        yield
+    finally:
+        os.kill(pid, signal.SIGCONT)
+
+
 def handles(pid, number):
     """True if a process has a handler for a signal."""
     status = Path(f"/proc/{pid}/status").read_text()
