@@ -138,21 +138,66 @@ struct HTTP2ConnectionTests {
     let journal = try await silence(
       after: RawFrame.preface + RawFrame.settings,
       then: { connection, _, journal in
-        var turns = ConnectionTurns(MemoryBudget(bytesMax: 8 << 20))
+        let budget = MemoryBudget(bytesMax: 8 << 20)
+        var turns = ConnectionTurns { _ in budget }
         func giveAll(of bytes: Int = 1 << 20, at time: Duration) {
+          turns.removeEnded(at: Instant(0) + time)
           journal.add(
             "\((0..<50).count { _ in turns.give(to: connection, missingBytes: bytes, at: Instant(0) + time) })")
         }
         giveAll(at: .zero)
-        giveAll(at: .milliseconds(249))
-        giveAll(at: .milliseconds(250))
-        connection.session.hasTurn = false
-        giveAll(at: .milliseconds(250))
+        giveAll(at: .milliseconds(49))
+        giveAll(at: .milliseconds(50))
+        connection.session.endTurn()
+        giveAll(at: .milliseconds(50))
         giveAll(of: 1, at: .seconds(1))
         giveAll(of: 9 << 20, at: .seconds(2))
         connection.close("done")
       })
     #expect(journal.all == ["ready", "8", "0", "8", "8", "32", "1", "closed: done"])
+  }
+
+  /// How many turns of 1 MiB a connection gets at once when it is new, and then as a fast sender, with room for four.
+  private func turnsAsNewAndFast(roomOfOthers: Int) async throws -> [Int] {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, _, journal in
+        let (others, fast) = (MemoryBudget(bytesMax: roomOfOthers), MemoryBudget(bytesMax: 4 << 20))
+        var turns = ConnectionTurns { $0 == .fast ? fast : others }
+        for _ in 0..<2 {
+          journal.add("\((0..<50).count { _ in turns.give(to: connection, missingBytes: 1 << 20, at: Instant(0)) })")
+          connection.session.endTurn()
+          turns.removeEnded(at: Instant(0) + .milliseconds(1))
+        }
+        connection.close("done")
+      })
+    return journal.all.compactMap { Int($0) }
+  }
+
+  @Test("finds room among fast senders after a short turn, while others have none")
+  func fastTurns() async throws { #expect(try await turnsAsNewAndFast(roomOfOthers: 0) == [1, 4]) }
+
+  @Test("takes its turn alone once the requests that are arriving would fill the memory, unless it is fast")
+  func crowdedTurns() async {
+    await #expect(processExitsWith: .success) {
+      MemoryBudget.announced.add(128 << 20)
+      #expect(try await Self().turnsAsNewAndFast(roomOfOthers: 4 << 20) == [1, 4])
+    }
+  }
+
+  @Test(
+    "counts as fast while its turns are short on average",
+    arguments: [
+      ([], SenderPace.unknown), ([1], .fast), ([25], .slow),
+      // A stall of the machine, and a link that has become slow.
+      (Array(repeating: 1, count: 100) + [250], .fast), (Array(repeating: 1, count: 100) + [250, 250, 250], .slow),
+      // Requests that have arrived while it waited, and a link that has become fast.
+      ([250, 1, 1, 1], .slow), (Array(repeating: 250, count: 100) + Array(repeating: 1, count: 21), .fast),
+    ] as [([Int], SenderPace)])
+  func pace(milliseconds: [Int], expected: SenderPace) {
+    var history = TurnHistory()
+    for length in milliseconds { history.add(.milliseconds(length)) }
+    #expect(history.pace == expected)
   }
 
   @Test("pings its peer during a pause, as it cannot answer the peer's pings")

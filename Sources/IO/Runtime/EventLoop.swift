@@ -38,6 +38,9 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   /// in flight to each other at once, and only one of them would work at a time.
   private static let tickMax = Duration.microseconds(200)
 
+  /// The most that one read from a socket brings.
+  public static let readBytesMax = 256 << 10
+
   /// The name of the loop's thread.
   public let name: String
   let uv = UnsafeMutablePointer<uv_loop_t>.allocate(capacity: 1)
@@ -67,7 +70,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   private var tickTime: Instant?
   /// True once everything on the loop is being closed. From then on, nothing may schedule timers or connect.
   private(set) var isEnding = false
-  let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 256 << 10, alignment: 4096)
+  let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: readBytesMax, alignment: 4096)
   var timers = TimerPool()
   private let herd = Turns(atOnce: 1)
 

@@ -1,6 +1,6 @@
 /// The size of a connection's flow-control window.
 ///
-/// It is as much as a client can still send after it has been told to take turns (`WindowTurns`). So a client's window
+/// It is as much as a client can still send after it has been told to take turns (`StreamTurns`). So a client's window
 /// is small at first, when many may be connecting at once, and doubles as it is used.
 struct ConnectionWindow {
   private static let clientBytes = (1 << 20)...(8 << 20)

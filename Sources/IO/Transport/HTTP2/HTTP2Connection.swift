@@ -61,6 +61,8 @@ final class HTTP2Connection {
   private(set) var isReady = false
   /// True once `drain` has been called.
   private(set) var isDraining = false
+  /// Server: how long its turns with large requests have taken.
+  var turnHistory = TurnHistory()
   /// The HTTP/2 session.
   private(set) var session: HTTP2Session!
   private var connection: TLSConnection!

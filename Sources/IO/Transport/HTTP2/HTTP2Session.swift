@@ -14,9 +14,6 @@ final class HTTP2Session {
     var since: Instant?
   }
 
-  /// How many streams above the limit are refused individually; any more close the connection. nghttp2 closes it as
-  /// soon as a peer exceeds the acknowledged limit, so it is configured with a higher limit than the peer.
-  private static let streamsOverMax = 1000
   private static let streamsOfNodesMax = 100_000
   /// How many frames other than DATA a stream can have queued: headers, a window update and a reset.
   private static let framesPerStream = 3
@@ -38,8 +35,8 @@ final class HTTP2Session {
   private(set) var openStreams = 0
   /// True once a GOAWAY has announced that no new streams are accepted.
   private(set) var isDraining = false
-  /// True from `beginTurn` until a large message is complete.
-  var hasTurn = false
+  /// True from `beginTurn` until `endTurn`.
+  private(set) var hasTurn = false
   /// What the peer did wrong, if anything.
   private(set) var failure: String?
 
@@ -55,7 +52,7 @@ final class HTTP2Session {
   private var latest: HTTP2Stream?
   private var guardian: AbuseGuard
   private var window: ConnectionWindow
-  private var turns = WindowTurns()
+  private var turns = StreamTurns()
   /// The stream of the DATA frame being received, and the number of bytes still missing.
   private var incomingData: (id: Int32, left: Int) = (0, 0)
   /// Where the content that nghttp2 has passed on last ends, within the bytes being received.
@@ -109,7 +106,7 @@ final class HTTP2Session {
     // The frames of a stream that the peer has reset stay queued until their turn, but no longer count towards its limit.
     if role == .server,
       nghttp2_session_get_outbound_queue_size(nghttp2) > Self.framesPerStream
-        * (limits.streamsMax + Self.streamsOverMax)
+        * (limits.streamsMax + SessionSettings.streamsOverMax)
     {
       terminate(.enhanceYourCalm, "too many responses that it does not read")
     }
@@ -176,7 +173,7 @@ final class HTTP2Session {
     latest = nil
     writable = []
     answered = []
-    turns = WindowTurns()
+    turns = StreamTurns()
   }
 
   /// Undoes what a burst has left behind: narrow windows, and the objects of streams that have not been needed since the
@@ -268,24 +265,8 @@ final class HTTP2Session {
   }
 
   private func submitSettings() {
-    let windowBytes = takesTurns ? WindowTurns.narrowBytes : limits.streamWindowBytes
-    var settings = [
-      nghttp2_settings_entry(
-        settings_id: Int32(NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE.rawValue), value: UInt32(windowBytes)),
-      nghttp2_settings_entry(
-        settings_id: Int32(NGHTTP2_SETTINGS_MAX_FRAME_SIZE.rawValue), value: UInt32(limits.frameBytesMax)),
-      nghttp2_settings_entry(
-        settings_id: Int32(NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE.rawValue), value: UInt32(limits.headerListBytesMax)),
-    ]
-    switch role {
-    case .server:
-      settings.append(
-        nghttp2_settings_entry(
-          settings_id: Int32(NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS.rawValue),
-          value: UInt32(limits.streamsMax + Self.streamsOverMax)))
-    case .client:
-      settings.append(nghttp2_settings_entry(settings_id: Int32(NGHTTP2_SETTINGS_ENABLE_PUSH.rawValue), value: 0))
-    }
+    let windowBytes = takesTurns ? StreamTurns.narrowBytes : limits.streamWindowBytes
+    var settings = SessionSettings.entries(for: role, limits, windowBytes: windowBytes)
     nghttp2_submit_settings(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), &settings, settings.count)
     setWindow(window.bytes, of: 0)
   }
@@ -297,26 +278,29 @@ final class HTTP2Session {
 
   // MARK: Large requests in turns
 
-  /// True while large requests have to wait for their turn.
+  /// True while the large requests of this connection have to wait for each other (`StreamTurns`).
   var takesTurns: Bool { turns.phase != .wide }
 
   /// True if the peer is a client that needs `beginTurn` for its next large request (`ConnectionTurns`).
-  var needsTurn: Bool { role == .server && !isPeerTrusted && !hasTurn && MemoryPressure.expected > .low }
+  var needsTurn: Bool { role == .server && !isPeerTrusted && !hasTurn && MemoryPressure.isRising }
 
   func beginTurn() {
     hasTurn = true
     if takesTurns { turns.takeMemory() } else { stream(incomingData.id)?.takeMessageMemory() }
   }
 
+  /// A large message is complete, or has been given up.
+  func endTurn() { hasTurn = false }
+
   private func narrowWindowsIfCrowded() {
-    guard role == .server, !isPeerTrusted, limits.streamWindowBytes > WindowTurns.narrowBytes else { return }
+    guard role == .server, !isPeerTrusted, limits.streamWindowBytes > StreamTurns.narrowBytes else { return }
     if turns.narrowIfCrowded(all) { submitSettings() }
   }
 
   /// The new size applies to the open streams too, so some of them cannot send any more.
   private func settingsAcknowledged() {
     let windowBytes = nghttp2_session_get_local_settings(nghttp2, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE)
-    guard turns.phase == .narrowing, windowBytes == WindowTurns.narrowBytes else { return }
+    guard turns.phase == .narrowing, windowBytes == StreamTurns.narrowBytes else { return }
     turns.narrowed()
     for stream in openStreamObjects.sorted(by: { $0.id < $1.id }) where turns.dataReceived(on: stream) {
       widenWindow(of: stream)
@@ -399,18 +383,9 @@ extension HTTP2Session {
     guard target.count - filled >= bytes.count else { return false }
     let copy = UnsafeMutableRawBufferPointer(rebasing: target[filled..<(filled + bytes.count)])
     copy.copyMemory(from: bytes)
-    if role == .server, bytes.count > 9, bytes[3] == UInt8(NGHTTP2_SETTINGS.rawValue) { announceStreamsMax(copy) }
+    if role == .server { SessionSettings.correct(copy, streamsMax: limits.streamsMax) }
     filled += bytes.count
     return true
-  }
-
-  /// Replaces nghttp2's higher stream limit in an outgoing SETTINGS frame with the real one.
-  private func announceStreamsMax(_ frame: UnsafeMutableRawBufferPointer) {
-    for entry in stride(from: 9, to: frame.count - 5, by: 6) {
-      let setting = UInt16(bigEndian: frame.loadUnaligned(fromByteOffset: entry, as: UInt16.self))
-      guard setting == UInt16(NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS.rawValue) else { continue }
-      frame.storeBytes(of: UInt32(limits.streamsMax).bigEndian, toByteOffset: entry + 2, as: UInt32.self)
-    }
   }
 
   /// Writes a DATA frame directly from the stream's queue.
@@ -469,7 +444,7 @@ extension HTTP2Session {
     let isFirst = stream.receivedBytes == 0
     stream.dataReceived(bytes)
     switch turns.phase {
-    case .wide: if isFirst, WindowTurns.needsTurn(stream) { narrowWindowsIfCrowded() }
+    case .wide: if isFirst, StreamTurns.needsTurn(stream) { narrowWindowsIfCrowded() }
     case .narrowing: break
     case .narrow: if turns.dataReceived(on: stream) { widenWindow(of: stream) }
     }

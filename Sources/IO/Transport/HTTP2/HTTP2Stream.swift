@@ -50,7 +50,7 @@ final class HTTP2Stream {
   /// The size of all DATA frames' content so far.
   private(set) var receivedBytes = 0
   private var hasReceivedMessage = false
-  /// True once the stream has outgrown the narrow window of `WindowTurns`.
+  /// True once the stream has outgrown the narrow window of `StreamTurns`.
   var wantsWideWindow = false
   /// True while receiving is paused.
   private(set) var isPaused = false
@@ -249,7 +249,7 @@ final class HTTP2Stream {
   /// Discards everything else that the peer sends on this stream.
   func discardIncoming() {
     isDiscarding = true
-    assembler.reset()
+    dropIncompleteMessage()
     waiting.removeAll()
     credit()
   }
@@ -355,7 +355,7 @@ final class HTTP2Stream {
         return credit()
       case .message(let message, let isCompressed):
         hasReceivedMessage = true
-        if message.count >= MessageMemory.pooledBytesMin { session?.hasTurn = false }
+        if message.count >= MessageMemory.pooledBytesMin { session?.endTurn() }
         deliver(message, isCompressed)
         if rest.isEmpty { return credit() }
       case .refused(let refusal):
@@ -387,7 +387,7 @@ final class HTTP2Stream {
     id = 0
     generation &+= 1
     outbound.removeAll()
-    assembler.reset()
+    dropIncompleteMessage()
     waiting.removeAll()
     dropLargeHeaders()
     let handler = self.handler
@@ -397,6 +397,11 @@ final class HTTP2Stream {
 
   /// Gives up the object for good. It and its handler refer to each other.
   func detach() { (session, handler) = (nil, nil) }
+
+  private func dropIncompleteMessage() {
+    if missingBytesOfLargeMessage > 0 { session?.endTurn() }
+    assembler.reset()
+  }
 
   private var memoryRule: MessageAssembler.MemoryRule {
     guard let session, usesMemoryBudget, session.limits.usesMemoryBudget else { return .uncounted }

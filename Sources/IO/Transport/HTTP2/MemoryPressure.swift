@@ -11,8 +11,8 @@ public enum MemoryPressure: Comparable, Sendable {
 
   /// The pressure on the memory of received messages. Large ones are refused when it is used up.
   public static var received: Self { MemoryBudget.received.pressure }
-  /// The same, or that which the large messages that are arriving will cause, if it is higher.
-  public static var expected: Self { max(received, MemoryBudget.announced.pressure) }
+  /// True if that is at least moderate, or the large messages that are arriving will make it so.
+  public static var isRising: Bool { max(received, MemoryBudget.announced.pressure) > .low }
 
   init(_ bytes: Int, of limit: Int) {
     let quarter = limit / 4

@@ -125,7 +125,7 @@ struct MessageAssembler {
     guard memory == .uncounted || MemoryBudget.received.hasRoom(for: length) else {
       return .overBudget(announced: length)
     }
-    if memory == .countedInTurn { capacity = min(length, WindowTurns.narrowBytes) }
+    if memory == .countedInTurn { capacity = min(length, StreamTurns.narrowBytes) }
     storage = memory == .uncounted ? MessageMemory.shared.storage(for: length) : countedStorage(capacity)
     return nil
   }

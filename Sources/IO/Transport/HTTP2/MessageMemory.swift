@@ -11,8 +11,7 @@ final class MemoryBudget: Sendable {
   /// The memory taken for large messages that are arriving, which `received` counts only as they do. From half of
   /// this on, further ones get memory without pages: five bytes must not tie up megabytes.
   static let announced = MemoryBudget(bytesMax: 128 << 20)
-  /// What is still missing of the large requests whose turn it is (`ConnectionTurns`).
-  static let admitted = MemoryBudget(bytesMax: 16 << 20)
+  private static let admitted = SenderPace.allCases.map { _ in MemoryBudget(bytesMax: 8 << 20) }
   /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that
   /// it has queued before it may queue more.
   static let queued = MemoryBudget(bytesMax: 64 << 20)
@@ -21,6 +20,9 @@ final class MemoryBudget: Sendable {
   private let held = Atomic<Int>(0)
 
   init(bytesMax: Int) { limit = Atomic(bytesMax) }
+
+  /// What is still missing of the large requests whose turn it is (`ConnectionTurns`).
+  static func admitted(at pace: SenderPace) -> MemoryBudget { admitted[pace.rawValue] }
 
   /// Sets the maximum number of bytes.
   func setLimit(_ bytes: Int) { limit.store(bytes, ordering: .relaxed) }

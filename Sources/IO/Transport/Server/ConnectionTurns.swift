@@ -1,43 +1,53 @@
 import Model
+import Runtime
 
 /// The few connections of a loop that may receive a large request while memory is short. If all did at once, they
 /// would fill it with incomplete requests, and then be refused.
+///
+/// Each `SenderPace` has a queue and room of its own. A fast sender needs a turn for every request, and would otherwise
+/// wait for all slow ones each time.
 struct ConnectionTurns {
   private struct Turn {
     let connection: HTTP2Connection
+    let pace: SenderPace
     let since: Instant
     let bytes: Int
   }
 
-  /// A single read brings this much, however small the request is.
-  private static let bytesMin = 256 << 10
-  /// A client that takes longer may finish its request, but no longer holds up the next one.
-  private static let patience = Duration.milliseconds(250)
+  /// A client that takes longer may finish its request, but no longer holds up the next one. That is worth a longer wait
+  /// once such requests take most of the memory.
+  private static var patience: Duration { .milliseconds(MemoryBudget.announced.pressure < .critical ? 50 : 250) }
 
-  private let budget: MemoryBudget
+  private let budget: (SenderPace) -> MemoryBudget
   private var turns: [Turn] = []
 
-  init(_ budget: MemoryBudget = .admitted) { self.budget = budget }
+  init(budget: @escaping (SenderPace) -> MemoryBudget = MemoryBudget.admitted(at:)) { self.budget = budget }
 
   var isEmpty: Bool { turns.isEmpty }
 
-  /// Gives `connection` a turn, which lasts until a large request is complete. Returns false if there is no room for
-  /// that. One is always possible, whatever other loops have taken.
+  /// Gives `connection` a turn, which lasts until a large request is complete or given up. Returns false if there is no
+  /// room for that. One of each pace is always possible, whatever other loops have taken.
   mutating func give(to connection: HTTP2Connection, missingBytes: Int, at now: Instant) -> Bool {
-    removeEnded(at: now)
-    let bytes = max(missingBytes, Self.bytesMin)
-    guard turns.isEmpty || budget.hasRoom(for: bytes) else { return false }
-    budget.add(bytes)
+    let pace = connection.turnHistory.pace
+    // A single read can bring that much, however small the request is.
+    let bytes = max(missingBytes, EventLoop.readBytesMax)
+    // Requests that outlast their turns add up, unless fewer begin.
+    let hasRoom = budget(pace).hasRoom(for: bytes) && (pace == .fast || MemoryBudget.announced.hasRoom(for: bytes))
+    guard hasRoom || !turns.contains(where: { $0.pace == pace }) else { return false }
+    budget(pace).add(bytes)
     connection.session.beginTurn()
-    turns.append(Turn(connection: connection, since: now, bytes: bytes))
+    turns.append(Turn(connection: connection, pace: pace, since: now, bytes: bytes))
     return true
   }
 
+  /// Makes room for further turns, and notes how long those that have ended took.
   mutating func removeEnded(at now: Instant) {
+    let patience = Self.patience
     turns.removeAll { [budget] turn in
       let isReceiving = turn.connection.session.hasTurn && turn.connection.isReady && !turn.connection.isPaused
-      if isReceiving, now - turn.since < Self.patience { return false }
-      budget.add(-turn.bytes)
+      if isReceiving, now - turn.since < patience { return false }
+      turn.connection.turnHistory.add(now - turn.since)
+      budget(turn.pace).add(-turn.bytes)
       return true
     }
   }

@@ -61,7 +61,7 @@ public final class Server: Sendable {
       LoopBound(ServerLoop(loop: loop, number: index, shared: shared), on: loop)
     }
     for budget in [MemoryBudget.received, .announced] { budget.setLimit(options.receivedBytesMax) }
-    MemoryBudget.admitted.setLimit(options.receivedBytesMax / 16)
+    for pace in SenderPace.allCases { MemoryBudget.admitted(at: pace).setLimit(options.receivedBytesMax / 32) }
   }
 
   /// The number of connections.

@@ -33,8 +33,7 @@ struct WriteThrottle: Sendable {
   /// True at half of the limit, which leaves room for writes in flight. Earlier if those would take that room, or if
   /// all disks together take much memory. Nobody waits for a disk that hangs.
   var mustWait: Bool {
-    let isEarly = MemoryPressure.expected > .low
-    return backlog.bytes >= (isEarly ? Self.backlogBytesMin : bytesMax / 2) && !health.isHanging(folder)
+    backlog.bytes >= (MemoryPressure.isRising ? Self.backlogBytesMin : bytesMax / 2) && !health.isHanging(folder)
   }
 
   /// True if so many callers wait that the next requests of yet others might find no room.

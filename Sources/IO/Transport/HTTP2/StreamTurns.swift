@@ -3,7 +3,7 @@
 /// Many clients interleave the frames of their calls. Hundreds of large requests then take their memory at once, and none
 /// can be handled before nearly all are complete. So the streams of such a connection begin with a narrow flow-control
 /// window, and get the usual one and their memory in turns.
-struct WindowTurns {
+struct StreamTurns {
   /// The window with which streams begin.
   enum Phase {
     case wide
@@ -23,9 +23,6 @@ struct WindowTurns {
   private var waiting: [HTTP2Stream] = []
   private var arriving: [HTTP2Stream] = []
 
-  /// True while so many large messages are arriving or waiting in the process that each connection gets only one turn.
-  private static var isMemoryShort: Bool { MemoryPressure.expected > .low }
-
   /// True if the stream's first message is incomplete, and does not fit into a narrow window.
   static func needsTurn(_ stream: HTTP2Stream) -> Bool {
     let missingBytes = stream.missingBytesOfFirstMessage
@@ -36,7 +33,7 @@ struct WindowTurns {
 
   /// A large request has begun among `streams`. Returns true if the peer must be told of narrow windows.
   mutating func narrowIfCrowded(_ streams: [HTTP2Stream]) -> Bool {
-    guard Self.isMemoryShort, streams.count(where: Self.needsTurn) > 1 else { return false }
+    guard MemoryPressure.isRising, streams.count(where: Self.needsTurn) > 1 else { return false }
     phase = .narrowing
     return true
   }
@@ -46,8 +43,8 @@ struct WindowTurns {
 
   /// Returns true if turns are no longer needed, and the peer must be told of wide windows.
   mutating func widenIfCalm() -> Bool {
-    guard phase == .narrow, waiting.isEmpty, !Self.isMemoryShort else { return false }
-    self = WindowTurns()
+    guard phase == .narrow, waiting.isEmpty, !MemoryPressure.isRising else { return false }
+    self = StreamTurns()
     return true
   }
 
@@ -78,7 +75,7 @@ struct WindowTurns {
     guard !waiting.isEmpty else { return nil }
     arriving.removeAll { $0.missingBytesOfFirstMessage == 0 }
     let missingBytes = arriving.reduce(0) { $0 + $1.missingBytesOfFirstMessage }
-    guard arriving.count < (Self.isMemoryShort ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
+    guard arriving.count < (MemoryPressure.isRising ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
       return nil
     }
     let stream = waiting.removeFirst()

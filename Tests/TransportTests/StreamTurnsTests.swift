@@ -5,7 +5,7 @@ import Testing
 
 // The budgets belong to the process, so each test needs one of its own.
 @Suite("large requests on a crowded connection")
-struct WindowTurnsTests {
+struct StreamTurnsTests {
   private static let large = [UInt8](repeating: 1, count: 1 << 20)
 
   /// A connection with about as much on its way as sockets would hold.
@@ -67,6 +67,21 @@ struct WindowTurnsTests {
       }
       pair.pump()
       #expect(last.messages.count == 1)
+    }
+  }
+
+  @Test("end their connection's turn when they are cancelled or refused", arguments: [true, false])
+  func endTurn(isCancelled: Bool) async {
+    await #expect(processExitsWith: .success) { [isCancelled = isCancelled as Bool] in
+      let pair = Self.connect()
+      let stalled = try Self.stall(1, on: pair)[0]
+      pair.server.session.beginTurn()
+      try pair.open().stream.reset(.cancel)
+      pair.pump()
+      #expect(pair.server.session.hasTurn)
+      if isCancelled { stalled.reset(.cancel) } else { pair.server.requests[0].stream.discardIncoming() }
+      pair.pump()
+      #expect(!pair.server.session.hasTurn)
     }
   }
 
