@@ -181,7 +181,8 @@ struct HTTP2ConnectionTests {
   func crowdedTurns() async {
     await #expect(processExitsWith: .success) {
       MemoryBudget.announced.add(128 << 20)
-      #expect(try await Self().turnsAsNewAndFast(roomOfOthers: 4 << 20) == [1, 4])
+      let counts = try await Self().turnsAsNewAndFast(roomOfOthers: 4 << 20)
+      #expect(counts == [1, 4])
     }
   }
 
