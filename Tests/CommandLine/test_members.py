@@ -2,15 +2,8 @@
 
 import signal
 import time
-from contextlib import contextmanager
 
 from Harness.cluster import hanging
-
-
-@contextmanager
-def paused_groups(cluster):
-    with hanging(cluster.pid("group-coordinator-1")):
-        yield
 
 
 def read(newswire, topic, *more):
@@ -32,7 +25,7 @@ def test_a_group_that_starts_at_the_end_reads_added_partitions_whole(cluster, ne
     newswire("produce", topic, "--partition", 0, stdin="first\n")
     member = begin("consume", topic, "--group", topic, "--from", "end", "-n", 2)
     assert member.stdout.readline() == b"first\n"
-    with paused_groups(cluster):
+    with hanging(cluster.pid("group-coordinator-1")):
         newswire("topics", "alter", topic, "--partitions", 4)
         newswire("produce", topic, "--partition", 3, stdin="added\n")
     assert member.communicate(timeout=15)[0] == b"added\n"
