@@ -141,7 +141,7 @@ struct HTTP2ConnectionTests {
         let budget = MemoryBudget(bytesMax: 8 << 20)
         var turns = ConnectionTurns { _ in budget }
         func giveAll(of bytes: Int = 1 << 20, at time: Duration) {
-          turns.removeEnded(at: Instant(0) + time)
+          turns.beginRound(at: Instant(0) + time)
           journal.add(
             "\((0..<50).count { _ in turns.give(to: connection, missingBytes: bytes, at: Instant(0) + time) })")
         }
@@ -157,6 +157,22 @@ struct HTTP2ConnectionTests {
     #expect(journal.all == ["ready", "8", "0", "8", "8", "32", "1", "closed: done"])
   }
 
+  @Test("does not overtake one that has been refused, although there is room for its own request")
+  func turnsInOrder() async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, _, journal in
+        let budget = MemoryBudget(bytesMax: 4 << 20)
+        var turns = ConnectionTurns { _ in budget }
+        for megabytes in [[2, 3, 1], [1]] {
+          turns.beginRound(at: Instant(0))
+          journal.add("\(megabytes.map { turns.give(to: connection, missingBytes: $0 << 20, at: Instant(0)) })")
+        }
+        connection.close("done")
+      })
+    #expect(journal.all == ["ready", "[true, false, false]", "[true]", "closed: done"])
+  }
+
   /// How many turns of 1 MiB a connection gets at once when it is new, and then as a fast sender, with room for four.
   private func turnsAsNewAndFast(roomOfOthers: Int) async throws -> [Int] {
     let journal = try await silence(
@@ -167,7 +183,7 @@ struct HTTP2ConnectionTests {
         for _ in 0..<2 {
           journal.add("\((0..<50).count { _ in turns.give(to: connection, missingBytes: 1 << 20, at: Instant(0)) })")
           connection.session.endTurn()
-          turns.removeEnded(at: Instant(0) + .milliseconds(1))
+          turns.beginRound(at: Instant(0) + .milliseconds(1))
         }
         connection.close("done")
       })

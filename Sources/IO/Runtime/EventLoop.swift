@@ -39,7 +39,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   private static let tickMax = Duration.microseconds(200)
 
   /// The most that one read from a socket brings.
-  public static let readBytesMax = 256 << 10
+  public static let readBufferBytes = 256 << 10
 
   /// The name of the loop's thread.
   public let name: String
@@ -70,7 +70,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   private var tickTime: Instant?
   /// True once everything on the loop is being closed. From then on, nothing may schedule timers or connect.
   private(set) var isEnding = false
-  let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: readBytesMax, alignment: 4096)
+  let readBuffer = UnsafeMutableRawBufferPointer.allocate(byteCount: readBufferBytes, alignment: 4096)
   var timers = TimerPool()
   private let herd = Turns(atOnce: 1)
 

@@ -140,12 +140,12 @@ public final class TCPSocket {
   /// Where to read the next bytes. Empty at the end of a turn: libuv then reports ENOBUFS, and comes back after polling.
   fileprivate func room() -> uv_buf_t {
     let isOver = busySince.map { monotonicNow() - $0 > Self.turnMax } ?? false
-    let count = isOver ? 0 : min(loop.readBuffer.count, delegate?.readBytesMax ?? .max)
+    let count = isOver ? 0 : min(EventLoop.readBufferBytes, delegate?.readBytesMax ?? .max)
     return uvBuffer(loop.readBuffer.baseAddress!, count)
   }
 
   fileprivate func read(_ count: Int, _ base: UnsafeMutablePointer<CChar>?) {
-    busySince = count == loop.readBuffer.count ? busySince ?? monotonicNow() : nil
+    busySince = count == EventLoop.readBufferBytes ? busySince ?? monotonicNow() : nil
     if count > 0 {
       delegate?.received(UnsafeMutableRawBufferPointer(start: base, count: count))
     } else if count == Int(UV_EOF.rawValue) {

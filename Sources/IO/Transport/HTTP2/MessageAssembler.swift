@@ -22,6 +22,8 @@ struct MessageAssembler {
   private var capacity = 0
   /// Where the message starts in that memory.
   private var start = 0
+  /// True if the current message is charged to `MemoryBudget.received`.
+  private var isCounted = false
   /// What the current message adds to `MemoryBudget.announced`.
   private var announcedBytes = 0
   private let small: SmallMessageMemory
@@ -63,9 +65,10 @@ struct MessageAssembler {
   }
 
   /// Consumes as much as possible from the front of `bytes`. Checks the size before allocating memory, and the budget
-  /// again as data arrives, because many messages may have started at the same time.
+  /// again as data arrives, because many messages may have started at the same time. `memory` is evaluated only when a
+  /// large message begins.
   mutating func take(
-    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, memory: MemoryRule = .counted,
+    _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, memory: @autoclosure () -> MemoryRule = .counted,
     for handler: (any HTTP2StreamHandler)? = nil
   ) -> Step {
     if prefixCount < 5 {
@@ -87,7 +90,7 @@ struct MessageAssembler {
     if count > 0, let storage, let source = bytes.baseAddress {
       let place = storage.base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
-      if length >= MessageMemory.pooledBytesMin, memory != .uncounted {
+      if isCounted {
         guard MemoryBudget.received.hasRoom(for: count) else { return .refused(.overBudget(announced: length)) }
         MessageMemory.shared.charge(storage, count)
       }
@@ -112,21 +115,21 @@ struct MessageAssembler {
     (storage, capacity) = (larger, bytes)
   }
 
-  private mutating func begin(_ messageBytesMax: Int, _ memory: MemoryRule) -> MessageRefusal? {
+  private mutating func begin(_ messageBytesMax: Int, _ rule: () -> MemoryRule) -> MessageRefusal? {
     let flag = prefix >> 32
     length = Int(prefix & 0xffff_ffff)
-    (start, filled, capacity) = (0, 0, length)
+    (start, filled, capacity, isCounted) = (0, 0, length, false)
     guard flag <= 1 else { return .malformed("a message begins with flag \(flag); only 0 and 1 exist") }
     guard length <= messageBytesMax else { return .tooLarge(announced: length, limit: messageBytesMax) }
     guard length >= MessageMemory.pooledBytesMin else {
       if length > 0 { storage = small.storage(for: length) }
       return nil
     }
-    guard memory == .uncounted || MemoryBudget.received.hasRoom(for: length) else {
-      return .overBudget(announced: length)
-    }
+    let memory = rule()
+    isCounted = memory != .uncounted
+    guard !isCounted || MemoryBudget.received.hasRoom(for: length) else { return .overBudget(announced: length) }
     if memory == .countedInTurn { capacity = min(length, StreamTurns.narrowBytes) }
-    storage = memory == .uncounted ? MessageMemory.shared.storage(for: length) : countedStorage(capacity)
+    storage = isCounted ? countedStorage(capacity) : MessageMemory.shared.storage(for: length)
     return nil
   }
 

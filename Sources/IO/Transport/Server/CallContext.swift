@@ -67,6 +67,14 @@ public struct CallContext: Sendable {
   public func pauseLargeRequests(while isNeeded: @escaping () -> Bool) {
     facts.pausable?.server.value.readPauses.pauseLargeRequests(while: isNeeded)
   }
+  /// While memory is short and the call `holdsMemory`, lets its caller wait before it sends more, and in the end other
+  /// callers too. Their requests would be refused otherwise.
+  public func pauseWhileMemoryIsShort(and holdsMemory: @escaping () -> Bool) {
+    guard MemoryPressure.received >= .high, holdsMemory() else { return }
+    pauseConnection { MemoryPressure.received >= .high && holdsMemory() }
+    guard MemoryPressure.received == .critical else { return }
+    pauseLargeRequests { MemoryPressure.received == .critical && holdsMemory() }
+  }
   /// Adds to the memory that counts as used by responses being made, or subtracts if negative.
   public func reserve(_ bytes: Int) { MemoryBudget.queued.add(bytes) }
 

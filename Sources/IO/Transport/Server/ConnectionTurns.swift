@@ -20,20 +20,33 @@ struct ConnectionTurns {
 
   private let budget: (SenderPace) -> MemoryBudget
   private var turns: [Turn] = []
+  /// The paces at which a connection has been refused in this round. Later ones must not overtake it.
+  private var crowded: Set<SenderPace> = []
 
   init(budget: @escaping (SenderPace) -> MemoryBudget = MemoryBudget.admitted(at:)) { self.budget = budget }
 
   var isEmpty: Bool { turns.isEmpty }
 
+  /// Forgets who has been refused. Those that still wait must ask again before any other, in their order.
+  mutating func beginRound(at now: Instant) {
+    crowded.removeAll(keepingCapacity: true)
+    removeEnded(at: now)
+  }
+
   /// Gives `connection` a turn, which lasts until a large request is complete or given up. Returns false if there is no
-  /// room for that. One of each pace is always possible, whatever other loops have taken.
+  /// room for that, or another has come first. One of each pace is always possible, whatever other loops have taken.
   mutating func give(to connection: HTTP2Connection, missingBytes: Int, at now: Instant) -> Bool {
     let pace = connection.turnHistory.pace
+    guard !crowded.contains(pace) else { return false }
+    removeEnded(at: now)
     // A single read can bring that much, however small the request is.
-    let bytes = max(missingBytes, EventLoop.readBytesMax)
+    let bytes = max(missingBytes, EventLoop.readBufferBytes)
     // Requests that outlast their turns add up, unless fewer begin.
     let hasRoom = budget(pace).hasRoom(for: bytes) && (pace == .fast || MemoryBudget.announced.hasRoom(for: bytes))
-    guard hasRoom || !turns.contains(where: { $0.pace == pace }) else { return false }
+    guard hasRoom || !turns.contains(where: { $0.pace == pace }) else {
+      crowded.insert(pace)
+      return false
+    }
     budget(pace).add(bytes)
     connection.session.beginTurn()
     turns.append(Turn(connection: connection, pace: pace, since: now, bytes: bytes))
@@ -41,7 +54,7 @@ struct ConnectionTurns {
   }
 
   /// Makes room for further turns, and notes how long those that have ended took.
-  mutating func removeEnded(at now: Instant) {
+  private mutating func removeEnded(at now: Instant) {
     let patience = Self.patience
     turns.removeAll { [budget] turn in
       let isReceiving = turn.connection.session.hasTurn && turn.connection.isReady && !turn.connection.isPaused

@@ -62,10 +62,8 @@ final class ReadPauses {
   /// Pauses `connection` if large requests have to wait, or if it is not its turn.
   func largeRequestIsArriving(on connection: HTTP2Connection) {
     guard reasonAgainstLarge != nil || connection.session.needsTurn, !connection.isPaused else { return }
-    turns.removeEnded(at: loop.now)
-    let pace = connection.turnHistory.pace
-    let isFirst = reasonAgainstLarge == nil && !pauses.contains { $0.connection.turnHistory.pace == pace }
-    if isFirst, turns.give(to: connection, missingBytes: connection.session.missingBytesOfLargeMessage, at: loop.now) {
+    let missingBytes = connection.session.missingBytesOfLargeMessage
+    if reasonAgainstLarge == nil, turns.give(to: connection, missingBytes: missingBytes, at: loop.now) {
       return startChecking()
     }
     pause(connection) { [self] in reasonAgainstLarge != nil }
@@ -78,21 +76,14 @@ final class ReadPauses {
   private func check() {
     let now = loop.now
     if reasonAgainstLarge?() == false { reasonAgainstLarge = nil }
-    turns.removeEnded(at: now)
-    var pacesWithoutRoom: Set<SenderPace> = []
+    turns.beginRound(at: now)
     // A few at a time, because each has requests waiting in its socket.
     var resumableCount = pauses.count / 32 + 1
     func mayResume(_ pause: Pause) -> Bool {
       let missingBytes = pause.connection.session.missingBytesOfLargeMessage
-      guard missingBytes > 0 else {
-        resumableCount -= 1
-        return resumableCount >= 0
-      }
-      let pace = pause.connection.turnHistory.pace
-      guard !pacesWithoutRoom.contains(pace) else { return false }
-      if turns.give(to: pause.connection, missingBytes: missingBytes, at: now) { return true }
-      pacesWithoutRoom.insert(pace)
-      return false
+      if missingBytes > 0 { return turns.give(to: pause.connection, missingBytes: missingBytes, at: now) }
+      resumableCount -= 1
+      return resumableCount >= 0
     }
     pauses = pauses.compactMap { pause in
       guard pause.connection.isReady else { return nil }

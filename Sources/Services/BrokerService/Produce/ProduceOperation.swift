@@ -134,21 +134,14 @@ final class ProduceOperation {
       deadline = arrived + patience
       waitingNumber = lane.await(self)
       try plan(request, topic)
-      if request.recordBytes >= WriteThrottle.writeBytesMin { saveMemory() }
+      // It keeps its memory for as long as followers or another leader take.
+      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none {
+        context.pauseWhileMemoryIsShort { [self] in isAwaited }
+      }
     } catch {
       finish(.failure(error))
     }
   }
-
-  /// While memory is short, lets the caller wait for the answer before it sends more, and in the end other callers too.
-  /// Requests keep their memory for as long as followers or another leader take, and further ones would be refused.
-  private func saveMemory() {
-    guard acks != .none, holdsMemory(at: .high) else { return }
-    context.pauseConnection { [self] in holdsMemory(at: .high) }
-    if holdsMemory(at: .critical) { context.pauseLargeRequests { [self] in holdsMemory(at: .critical) } }
-  }
-
-  private func holdsMemory(at pressure: MemoryPressure) -> Bool { MemoryPressure.received >= pressure && isAwaited }
 
   private func plan(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
     var keyless = PartitionIndex(0)

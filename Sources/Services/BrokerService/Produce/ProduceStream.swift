@@ -118,7 +118,8 @@ final class ProduceStream: StreamHandler, DeferredWork {
     waiting.append((.request(request), nextNumber))
     slots.append(.inFlight(bytes))
     beginNext()
-    if bytes >= WriteThrottle.writeBytesMin { saveMemory() }
+    // Flow control would let a whole window more arrive, and a message without room ends the stream.
+    if bytes >= WriteThrottle.writeBytesMin { context.pauseWhileMemoryIsShort { [self] in !waiting.isEmpty } }
   }
 
   /// Adds the request's records to a batch. Returns false if the request is not fit for that.
@@ -177,13 +178,6 @@ final class ProduceStream: StreamHandler, DeferredWork {
     guard isFull != isPaused, !isOver else { return }
     isPaused = isFull
     if isFull { call.pauseReceiving() } else { call.resumeReceiving() }
-  }
-
-  /// While memory is short, lets the caller wait for its answers. Flow control would let a whole window more arrive,
-  /// whatever the requests are waiting for, and a message without room ends the stream.
-  private func saveMemory() {
-    guard MemoryPressure.received > .low else { return }
-    context.pauseConnection { [self] in MemoryPressure.received > .low && !slots.isEmpty }
   }
 
   // MARK: Out
