@@ -170,10 +170,11 @@ def test_a_producer_names_the_partition_and_only_beside_records(cluster, topic, 
         assert (code, reason) == (grpc.StatusCode.INVALID_ARGUMENT, "INVALID_REQUEST")
 
 
-def test_ids_of_the_cluster_itself_are_refused(cluster, topic, producer, refused):
+@pytest.mark.parametrize("size", [1, 100_000])
+def test_ids_of_the_cluster_itself_are_refused(cluster, topic, producer, refused, size):
     producer.id = 1 << 62
-    batch = kafka.encode([kafka.Record(b"v")], producer=(producer.id, 0, 0))
-    for request in (producer.request(b"v"), broker.ProduceRequest(topic=topic, partition=0, batches=batch)):
+    batch = kafka.encode([kafka.Record(bytes(size))], producer=(producer.id, 0, 0))
+    for request in (producer.request(bytes(size)), broker.ProduceRequest(topic=topic, partition=0, batches=batch)):
         code, reason, _ = refused(lambda: producer.send(request))
         assert (code, reason) == (grpc.StatusCode.PERMISSION_DENIED, "PERMISSION_DENIED")
 

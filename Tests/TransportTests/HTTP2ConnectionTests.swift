@@ -148,7 +148,7 @@ struct HTTP2ConnectionTests {
         giveAll(at: .zero)
         giveAll(at: .milliseconds(49))
         giveAll(at: .milliseconds(50))
-        connection.session.endTurn()
+        connection.session.largeMessageEnded()
         giveAll(at: .milliseconds(50))
         giveAll(of: 1, at: .seconds(1))
         giveAll(of: 9 << 20, at: .seconds(2))
@@ -182,7 +182,7 @@ struct HTTP2ConnectionTests {
         var turns = ConnectionTurns { $0 == .fast ? fast : others }
         for _ in 0..<2 {
           journal.add("\((0..<50).count { _ in turns.give(to: connection, missingBytes: 1 << 20, at: Instant(0)) })")
-          connection.session.endTurn()
+          connection.session.largeMessageEnded()
           turns.beginRound(at: Instant(0) + .milliseconds(1))
         }
         connection.close("done")
@@ -199,6 +199,15 @@ struct HTTP2ConnectionTests {
       MemoryBudget.announced.add(128 << 20)
       let counts = try await Self().turnsAsNewAndFast(roomOfOthers: 4 << 20)
       #expect(counts == [1, 4])
+    }
+  }
+
+  @Test("takes its turn alone once half of the memory is in use, even if it is fast")
+  func turnsWithLittleMemory() async {
+    await #expect(processExitsWith: .success) {
+      MemoryBudget.received.add(129 << 20)
+      let counts = try await Self().turnsAsNewAndFast(roomOfOthers: 4 << 20)
+      #expect(counts == [1, 1])
     }
   }
 

@@ -85,6 +85,22 @@ struct StreamTurnsTests {
     }
   }
 
+  @Test("keep their connection's turn until all that hold much memory are complete")
+  func interleaved() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      let stalled = try Self.stall(3, on: pair)
+      try pair.open().stream.send(raw: .init([0, 0, 16, 0, 0] + Self.large[..<10_000]))
+      pair.server.session.beginTurn()
+      let hasTurn = stalled.map { stream in
+        stream.send(raw: .init(Array(Self.large[100_000...])))
+        pair.pump()
+        return pair.server.session.hasTurn
+      }
+      #expect(hasTurn == [true, true, false])
+    }
+  }
+
   @Test("take little memory for what was sent before their client heard of turns")
   func early() async {
     await #expect(processExitsWith: .success) {

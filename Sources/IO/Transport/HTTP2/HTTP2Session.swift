@@ -35,7 +35,7 @@ final class HTTP2Session {
   private(set) var openStreams = 0
   /// True once a GOAWAY has announced that no new streams are accepted.
   private(set) var isDraining = false
-  /// True from `beginTurn` until `endTurn`.
+  /// True from `beginTurn` until a `largeMessageEnded`.
   private(set) var hasTurn = false
   /// What the peer did wrong, if anything.
   private(set) var failure: String?
@@ -289,8 +289,9 @@ final class HTTP2Session {
     if takesTurns { turns.takeMemory() } else { stream(incomingData.id)?.takeMessageMemory() }
   }
 
-  /// A large message is complete, or has been given up.
-  func endTurn() { hasTurn = false }
+  /// A large message is complete, or has been given up. The turn goes on for those that were interleaved with it: they
+  /// would hold their memory for as long as the connection waits for its next one.
+  func largeMessageEnded() { if hasTurn { hasTurn = StreamTurns.areUnderWay(all) } }
 
   private func narrowWindowsIfCrowded() {
     guard role == .server, !isPeerTrusted, limits.streamWindowBytes > StreamTurns.narrowBytes else { return }

@@ -91,6 +91,7 @@ final class HTTP2Stream {
   /// How much of the first message is still expected; 0 until its size is known.
   var missingBytesOfFirstMessage: Int { hasReceivedMessage || isDiscarding ? 0 : assembler.missingBytes }
   var missingBytesOfLargeMessage: Int { assembler.missingBytesOfLargeMessage }
+  var arrivedBytesOfMessage: Int { assembler.arrivedBytes }
   /// False while too much is queued. After it has been false, the handler's `writable` is called once that changes.
   var isWritable: Bool {
     if case .reset = ending { return false }
@@ -355,7 +356,7 @@ final class HTTP2Stream {
         return credit()
       case .message(let message, let isCompressed):
         hasReceivedMessage = true
-        if message.count >= MessageMemory.pooledBytesMin { session?.endTurn() }
+        if message.count >= MessageMemory.pooledBytesMin { session?.largeMessageEnded() }
         deliver(message, isCompressed)
         if rest.isEmpty { return credit() }
       case .refused(let refusal):
@@ -399,8 +400,9 @@ final class HTTP2Stream {
   func detach() { (session, handler) = (nil, nil) }
 
   private func dropIncompleteMessage() {
-    if missingBytesOfLargeMessage > 0 { session?.endTurn() }
+    let isLarge = missingBytesOfLargeMessage > 0
     assembler.reset()
+    if isLarge { session?.largeMessageEnded() }
   }
 
   private var memoryRule: MessageAssembler.MemoryRule {

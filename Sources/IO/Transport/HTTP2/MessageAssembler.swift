@@ -33,6 +33,9 @@ struct MessageAssembler {
   /// True between messages, where a stream may end.
   var isAtBoundary: Bool { prefixCount == 0 }
 
+  /// How much of the current message has arrived; 0 between messages.
+  var arrivedBytes: Int { prefixCount == 5 ? filled : 0 }
+
   /// How much of the current message has not arrived yet; 0 until its size is known.
   var missingBytes: Int { prefixCount == 5 ? length - filled : 0 }
 

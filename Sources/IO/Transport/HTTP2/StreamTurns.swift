@@ -17,6 +17,8 @@ struct StreamTurns {
   /// How much of a connection's requests may be on its way.
   private static let missingBytesMax = 8 << 20
   private static let turnsMax = 128
+  /// How much a connection's incomplete messages may hold beyond their narrow windows while it waits for a turn.
+  private static let heldBytesMax = 64 << 10
 
   private(set) var phase = Phase.wide
   /// Oldest first.
@@ -27,6 +29,11 @@ struct StreamTurns {
   static func needsTurn(_ stream: HTTP2Stream) -> Bool {
     let missingBytes = stream.missingBytesOfFirstMessage
     return missingBytes > 0 && stream.receivedBytes + missingBytes > narrowBytes
+  }
+
+  /// True if the incomplete messages of `streams` hold too much memory to be kept waiting.
+  static func areUnderWay(_ streams: [HTTP2Stream]) -> Bool {
+    streams.reduce(0) { $0 + max(0, $1.arrivedBytesOfMessage - narrowBytes) } > heldBytesMax
   }
 
   // MARK: Phases

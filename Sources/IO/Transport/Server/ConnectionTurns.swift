@@ -33,17 +33,15 @@ struct ConnectionTurns {
     removeEnded(at: now)
   }
 
-  /// Gives `connection` a turn, which lasts until a large request is complete or given up. Returns false if there is no
-  /// room for that, or another has come first. One of each pace is always possible, whatever other loops have taken.
+  /// Gives `connection` a turn, which lasts until `HTTP2Session.largeMessageEnded`. Returns false if there is no room for
+  /// that, or another has come first. One of each pace is always possible, whatever other loops have taken.
   mutating func give(to connection: HTTP2Connection, missingBytes: Int, at now: Instant) -> Bool {
     let pace = connection.turnHistory.pace
     guard !crowded.contains(pace) else { return false }
     removeEnded(at: now)
     // A single read can bring that much, however small the request is.
     let bytes = max(missingBytes, EventLoop.readBufferBytes)
-    // Requests that outlast their turns add up, unless fewer begin.
-    let hasRoom = budget(pace).hasRoom(for: bytes) && (pace == .fast || MemoryBudget.announced.hasRoom(for: bytes))
-    guard hasRoom || !turns.contains(where: { $0.pace == pace }) else {
+    guard hasRoom(for: bytes, at: pace) || !turns.contains(where: { $0.pace == pace }) else {
       crowded.insert(pace)
       return false
     }
@@ -51,6 +49,12 @@ struct ConnectionTurns {
     connection.session.beginTurn()
     turns.append(Turn(connection: connection, pace: pace, since: now, bytes: bytes))
     return true
+  }
+
+  private func hasRoom(for bytes: Int, at pace: SenderPace) -> Bool {
+    // Requests that outlast their turns add up, unless fewer begin.
+    budget(pace).hasRoom(for: bytes) && MemoryPressure.received < .high
+      && (pace == .fast || MemoryBudget.announced.hasRoom(for: bytes))
   }
 
   /// Makes room for further turns, and notes how long those that have ended took.

@@ -135,7 +135,7 @@ final class ProduceOperation {
       waitingNumber = lane.await(self)
       try plan(request, topic)
       // It keeps its memory for as long as followers or another leader take.
-      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none {
+      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none, isAwaited {
         context.pauseWhileMemoryIsShort { [self] in isAwaited }
       }
     } catch {
@@ -213,7 +213,7 @@ final class ProduceOperation {
     }
   }
 
-  /// The context of the caller's call.
+  /// The context of the caller's call. Only until the request is answered, which a refusal does at once.
   private var context: CallContext {
     switch caller {
     case .call(let call): call.context
