@@ -12,6 +12,9 @@ struct MessageAssembler {
     case countedInTurn
   }
 
+  /// Outgrown memory below this size is not worth a system call.
+  private static let releasedBytesMin = 16 << 10
+
   private var prefix: UInt64 = 0
   private var prefixCount = 0
   private var length = 0
@@ -115,6 +118,8 @@ struct MessageAssembler {
     let larger = countedStorage(bytes)
     larger.base.copyMemory(from: beginning.base, byteCount: filled)
     MessageMemory.shared.charge(larger, filled)
+    // Pool and allocator would keep tens of megabytes in sizes that only a burst needs.
+    if capacity >= Self.releasedBytesMin { MessageMemory.releasePages(of: beginning) }
     (storage, capacity) = (larger, bytes)
   }
 
