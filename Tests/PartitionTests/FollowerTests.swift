@@ -264,20 +264,34 @@ struct FollowerTests {
     _ = bench.sync()
     _ = try bench.receive([(6, 4, 5)], epoch: 5)
     _ = bench.lead(6, isr: [1, 3], replicas: 3)
-    func answer(_ effects: [PartitionEffect]) -> FollowerAnswer? {
-      effects.compactMap { if case .answerFollower(_, let answer) = $0 { answer } else { nil } }.first
-    }
-    guard case .refused(let refusal)? = answer(bench.asks(3, end: 10, lastEpoch: 5, held: 10, epoch: 6)) else {
+    guard case .refused(let refusal)? = bench.asks(3, end: 10, lastEpoch: 5, held: 10, epoch: 6).followerAnswers.first
+    else {
       Issue.record("the follower was told more than is certain")
       return
     }
     #expect(refusal.reason == .leaderNotAvailable)
-    #expect(answer(bench.asks(3, end: 6, lastEpoch: 5, held: 6, epoch: 6)) != nil)
+    #expect(bench.asks(3, end: 6, lastEpoch: 5, held: 6, epoch: 6).followerAnswers.first != nil)
     _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(6, 6, 6)))
     bench.history.epochs.truncate(to: Offset(6))
     #expect(
-      answer(bench.asks(3, end: 10, lastEpoch: 5, held: 10, epoch: 6))
+      bench.asks(3, end: 10, lastEpoch: 5, held: 10, epoch: 6).followerAnswers.first
         == .diverged(epoch: LeaderEpoch(5), endOffset: Offset(6), acknowledged: Offset(6)))
+  }
+
+  @Test("a new leader tells a follower that is ahead to cut, without waiting for its own first writes")
+  func ownUnwrittenTail() throws {
+    var bench = try Bench()
+    _ = try bench.receiveAsFollower(6)
+    _ = bench.lead(6, isr: [1, 3], replicas: 3)
+    _ = try bench.produce(1, [8])
+    #expect(
+      bench.asks(3, end: 10, lastEpoch: 5, held: 10, epoch: 6).followerAnswers.first
+        == .diverged(epoch: LeaderEpoch(5), endOffset: Offset(6), acknowledged: .zero))
+    // These have been sent to nobody.
+    #expect(
+      bench.asks(3, end: 14, lastEpoch: 6, held: 14, epoch: 6).followerAnswers.first
+        == .refused(
+          Refusal(.leaderNotAvailable, "broker 1 has written \(bench.partition.name) up to 6 so far, not to 14")))
   }
 }
 

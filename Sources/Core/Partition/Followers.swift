@@ -46,8 +46,10 @@ extension Partition {
     let mayHoldDeleted =
       position.logEndOffset > log.logStartOffset && position.logEndOffset < history.tombstonesRemovedEnd
     guard !mayHoldDeleted || leadership.knows(position) else { return startOver(history) }
-    // Batches from an earlier leader that are not written yet may still be discarded, so no follower may rely on them.
-    guard position.logEndOffset <= log.writtenEndOffset || log.writtenEndOffset == log.logEndOffset else {
+    // Batches that are not written yet may still be discarded, so no follower may rely on them. One that has none of this
+    // leadership's is compared only with what came before it.
+    let comparedEnd = position.lastEpoch ?? .zero < leadership.epoch ? leadership.startOffset : log.logEndOffset
+    guard min(position.logEndOffset, comparedEnd) <= log.writtenEndOffset else {
       return .refused(
         Refusal(
           .leaderNotAvailable,
