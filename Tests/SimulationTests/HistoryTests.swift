@@ -60,4 +60,7 @@ struct HistoryTests {
 
   @Test("sees what the winner of an unclean election writes in place of batches that its full disk has refused")
   func refusedBatches() { #expect(History(seed: 50_002_447, plan: HistoryPlan()).run().violation == nil) }
+
+  @Test("sees what the winner of an unclean election writes after a truncation has emptied its cleaned log")
+  func emptiedLog() { #expect(History(seed: 70_001_783, plan: HistoryPlan()).run().violation == nil) }
 }

@@ -283,11 +283,9 @@ final class BrokerReplica {
     case .truncateLog(let end):
       world.count(.truncations)
       storage.truncate(to: end, now: broker.timestamp) { [self] in logTruncated($0) }
-      comparedTo = min(comparedTo, end)
     case .emptyLog(let start, let producers):
       world.count(.logsEmptied)
       storage.restart(at: start, producers: producers, now: broker.timestamp) { [self] in logTruncated($0) }
-      comparedTo = min(comparedTo, start)
     case .syncLog: storage.sync()
     case .moveLogStart(let start):
       if let epoch = partition.leaderEpoch { world.cleaningChecker.startMoved(place, to: start, in: epoch) }
@@ -298,6 +296,8 @@ final class BrokerReplica {
   }
 
   private func logTruncated(_ result: Result<Void, LogFailure>) {
+    // That can be less than was asked for: a cleaned log may have to start over.
+    comparedTo = min(comparedTo, storage.log.logEndOffset)
     switch result {
     case .success: handle(.logTruncated(storage.log.ends))
     case .failure(let failure) where failure.isTransient: handle(.truncationDeferred(storage.log.ends))
