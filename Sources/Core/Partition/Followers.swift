@@ -48,8 +48,8 @@ extension Partition {
     guard !mayHoldDeleted || leadership.knows(position) else { return startOver(history) }
     // Batches that are not written yet may still be discarded, so no follower may rely on them. One that has none of this
     // leadership's is compared only with what came before it.
-    let comparedEnd = position.lastEpoch ?? .zero < leadership.epoch ? leadership.startOffset : log.logEndOffset
-    guard min(position.logEndOffset, comparedEnd) <= log.writtenEndOffset else {
+    let reliedOnEnd = position.lastEpoch ?? .zero < leadership.epoch ? leadership.startOffset : log.logEndOffset
+    guard min(position.logEndOffset, reliedOnEnd) <= log.writtenEndOffset else {
       return .refused(
         Refusal(
           .leaderNotAvailable,
