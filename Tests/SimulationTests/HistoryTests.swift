@@ -64,6 +64,6 @@ struct HistoryTests {
   @Test("sees what the winner of an unclean election writes after a truncation has emptied its cleaned log")
   func emptiedLog() { #expect(History(seed: 70_001_783, plan: HistoryPlan()).run().violation == nil) }
 
-  @Test("elects no replica uncleanly whose start is not on its disk")
+  @Test("knows the records that come back when the winner of an unclean election could not save its start")
   func unsavedStart() { #expect(History(seed: 70_006_252, plan: HistoryPlan()).run().violation == nil) }
 }

@@ -219,11 +219,18 @@ final class Checker {
   /// Checks *ReadsAreCommitted*.
   func read(_ place: TopicPartition, in epoch: LeaderEpoch, _ batches: [SimulatedLog.Stored]) {
     let era = world.eras[place, epoch]
-    let known = committed[era] ?? Committed()
-    for batch in batches where !isKnown(batch, of: era, in: known) {
+    for batch in batches where !isReadable(batch, in: era) {
       return world.violate(
         "ReadsAreCommitted", place, "offset \(batch.header.baseOffset) of \(place) was read, but never acknowledged")
     }
+  }
+
+  /// What lies before an era's start was acknowledged in an earlier one. A restart brings it back if a full disk has kept
+  /// the start from being saved.
+  private func isReadable(_ batch: SimulatedLog.Stored, in era: Era) -> Bool {
+    let known = committed[era] ?? Committed()
+    guard batch.header.baseOffset < known.start else { return isKnown(batch, of: era, in: known) }
+    return era.withEarlier.dropFirst().contains { isKnown(batch, of: $0, in: committed[$0] ?? Committed()) }
   }
 
   /// Checks at the end of the run, after healing, that a replica holds every acknowledged record.

@@ -39,9 +39,7 @@ struct UncleanOperator {
     for machine in cluster.machines
     where state.hasReplica(on: machine.id) && image.broker(machine.id)?.availability == .active {
       guard let process = cluster.broker(machine), !process.hasDamage(of: place), let replica = process.replica(place),
-        replica.partition.knownEpoch == state.leaderEpoch, replica.storage.isQuiescent, !replica.storage.disk.isSpoiled,
-        // A full disk keeps a new start from being saved, and a restart then brings earlier records back.
-        replica.storage.log.ends.settledStartOffset == replica.storage.log.logStartOffset
+        replica.partition.knownEpoch == state.leaderEpoch, replica.storage.isQuiescent, !replica.storage.disk.isSpoiled
       else { return nil }
       candidates[machine.id] = ElectLeaders.Candidate(end: replica.storage.reach, folder: replica.folder)
     }
