@@ -33,7 +33,11 @@ struct StreamTurns {
 
   /// True if the incomplete messages of `streams` hold too much memory to be kept waiting.
   static func areUnderWay(_ streams: [HTTP2Stream]) -> Bool {
-    streams.reduce(0) { $0 + max(0, $1.arrivedBytesOfMessage - narrowBytes) } > heldBytesMax
+    var heldBytes = 0
+    return streams.contains {
+      heldBytes += max(0, $0.arrivedBytesOfMessage - narrowBytes)
+      return heldBytes > heldBytesMax
+    }
   }
 
   // MARK: Phases

@@ -38,7 +38,6 @@ struct ConnectionTurns {
   mutating func give(to connection: HTTP2Connection, missingBytes: Int, at now: Instant) -> Bool {
     let pace = connection.turnHistory.pace
     guard !crowded.contains(pace) else { return false }
-    removeEnded(at: now)
     // A single read can bring that much, however small the request is.
     let bytes = max(missingBytes, EventLoop.readBufferBytes)
     guard hasRoom(for: bytes, at: pace) || !turns.contains(where: { $0.pace == pace }) else {
@@ -58,7 +57,7 @@ struct ConnectionTurns {
   }
 
   /// Makes room for further turns, and notes how long those that have ended took.
-  private mutating func removeEnded(at now: Instant) {
+  mutating func removeEnded(at now: Instant) {
     let patience = Self.patience
     turns.removeAll { [budget] turn in
       let isReceiving = turn.connection.session.hasTurn && turn.connection.isReady && !turn.connection.isPaused

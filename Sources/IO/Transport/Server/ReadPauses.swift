@@ -63,6 +63,7 @@ final class ReadPauses {
   func largeRequestIsArriving(on connection: HTTP2Connection) {
     guard reasonAgainstLarge != nil || connection.session.needsTurn, !connection.isPaused else { return }
     let missingBytes = connection.session.missingBytesOfLargeMessage
+    turns.removeEnded(at: loop.now)
     if reasonAgainstLarge == nil, turns.give(to: connection, missingBytes: missingBytes, at: loop.now) {
       return startChecking()
     }

@@ -135,8 +135,8 @@ final class ProduceOperation {
       waitingNumber = lane.await(self)
       try plan(request, topic)
       // It keeps its memory for as long as followers or another leader take.
-      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none, isAwaited {
-        context.pauseWhileMemoryIsShort { [self] in isAwaited }
+      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none {
+        context?.pauseWhileMemoryIsShort { [self] in isAwaited }
       }
     } catch {
       finish(.failure(error))
@@ -213,12 +213,12 @@ final class ProduceOperation {
     }
   }
 
-  /// The context of the caller's call. Only until the request is answered, which a refusal does at once.
-  private var context: CallContext {
+  /// The context of the caller's call. Nil once the request is answered, which a refusal does at once.
+  private var context: CallContext? {
     switch caller {
     case .call(let call): call.context
     case .stream(let stream, _), .unordered(let stream, _): stream.context
-    case nil: preconditionFailure("the request has been answered")
+    case nil: nil
     }
   }
 
@@ -227,7 +227,7 @@ final class ProduceOperation {
   private func check(_ request: NewswireV1.ProduceRequest) throws(Refusal) -> ResolvedTopic {
     if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
     let topic = try lane.topic(called: request.topic, id: request.topicID)
-    if topic.isInternal, context.callingNode == nil {
+    if topic.isInternal, context?.callingNode == nil {
       throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only the cluster's nodes write to it")
     }
     if let partition = request.partition { try topic.check(partition) }
@@ -254,7 +254,7 @@ final class ProduceOperation {
       }
       return
     }
-    guard let node = context.callingNode, node.role == .groupCoordinator else {
+    guard let node = context?.callingNode, node.role == .groupCoordinator else {
       throw Refusal(.permissionDenied, "\"\(topic.name)\" is written by group coordinators only")
     }
     guard let writerEpoch, (0..<ProducerID.reservedMin.rawValue).contains(writerEpoch),
@@ -281,7 +281,7 @@ final class ProduceOperation {
     for index in writes.indices {
       for header in writes[index].headers {
         guard let producer = header.producer, producer.id >= .reservedMin else { continue }
-        guard context.callingNode == nil else { return nil }
+        guard context?.callingNode == nil else { return nil }
         return Refusal(
           .permissionDenied, "producer id \(producer.id) is reserved for the cluster's nodes",
           field: "producer.producer_id")
@@ -366,7 +366,7 @@ final class ProduceOperation {
     {
       return false
     }
-    return calls.routing.mayForward(context)
+    return context.map(calls.routing.mayForward) ?? false
   }
 
   // MARK: Other brokers
@@ -399,6 +399,7 @@ final class ProduceOperation {
   /// Forwards parts, the first of which is this request's, to their partition's leader, waiting for one if necessary.
   /// `isInDoubt` means that the records may already be in a log.
   private func forward(_ parts: [Part], isInDoubt: Bool = false) {
+    guard let context else { return }
     let first = parts[0]
     // Without acknowledgements, the caller never waits.
     if abandoned == nil, acks != .none { abandoned = watchCaller() }
@@ -493,7 +494,7 @@ final class ProduceOperation {
 
 extension ProduceOperation: AppendCaller, AwaitedProduce {
   func slowDown(to pace: WriteThrottle) {
-    guard isAwaited else { return }
+    guard isAwaited, let context else { return }
     context.pauseConnection { pace.mustWait }
     if pace.isNearlyFull { context.pauseLargeRequests { pace.isNearlyFull } }
   }
