@@ -78,10 +78,10 @@ struct StreamTurnsTests {
       pair.server.session.beginTurn()
       try pair.open().stream.reset(.cancel)
       pair.pump()
-      #expect(pair.server.session.hasTurn)
+      #expect(pair.server.session.flow.hasTurn)
       if isCancelled { stalled.reset(.cancel) } else { pair.server.requests[0].stream.discardIncoming() }
       pair.pump()
-      #expect(!pair.server.session.hasTurn)
+      #expect(!pair.server.session.flow.hasTurn)
     }
   }
 
@@ -95,7 +95,7 @@ struct StreamTurnsTests {
       let hasTurn = stalled.map { stream in
         stream.send(raw: .init(Array(Self.large[100_000...])))
         pair.pump()
-        return pair.server.session.hasTurn
+        return pair.server.session.flow.hasTurn
       }
       #expect(hasTurn == [true, true, false])
     }
@@ -133,9 +133,43 @@ struct StreamTurnsTests {
         if hasHeard, number == 1 { pair.pump() }
       }
       pair.pump()
-      #expect(pair.server.session.takesTurns)
+      #expect(pair.server.session.flow.takesTurns)
       #expect(pair.server.requests.map(\.handler.messages) == messages.map { [$0] })
       #expect(MemoryBudget.announced.heldBytes == 32 << 20)
+    }
+  }
+
+  /// A frame with a message of 16 KiB, on the first stream of a connection.
+  private static let frame = RawFrame.frame(0, 0, 1, [0, 0, 0, 0x3f, 0xfb] + large[..<0x3ffb])
+
+  @Test("may use credit that their client took before it acknowledged narrow windows, as .NET does")
+  func overdraft() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      _ = try pair.open()
+      _ = try Self.stall(40, on: pair)
+      for _ in 0..<3 { pair.server.input(Self.frame) }
+      #expect(pair.server.requests[0].handler.messages.count == 3)
+    }
+  }
+
+  @Test("are reset beyond the most credit that they can have had", arguments: [0, 40])
+  func overdraftLimit(crowd: Int) async {
+    await #expect(processExitsWith: .success) { [crowd = crowd as Int] in
+      let pair = Self.connect()
+      _ = try pair.open()
+      _ = try Self.stall(crowd, on: pair)
+      let (stream, _, handler) = pair.server.requests[0]
+      stream.pauseReceiving()
+      let framesPerWindow = HTTP2Limits().streamWindowBytes >> 14
+      var accepted = -1
+      while handler.end == nil, accepted < 3 * framesPerWindow {
+        pair.server.input(Self.frame)
+        _ = pair.server.output()
+        accepted += 1
+      }
+      #expect(accepted == (crowd == 0 ? framesPerWindow : 2 * framesPerWindow - 1))
+      #expect(handler.end == .reset(code: HTTP2ErrorCode.flowControlError.rawValue))
     }
   }
 
@@ -162,11 +196,11 @@ struct StreamTurnsTests {
       for _ in 0..<3 {
         let stalled = try Self.stall(40, on: pair)
         pair.server.session.trim()
-        #expect(pair.server.session.takesTurns)
+        #expect(pair.server.session.flow.takesTurns)
         for stream in stalled { stream.reset(.cancel) }
         pair.pump()
         pair.server.session.trim()
-        #expect(!pair.server.session.takesTurns)
+        #expect(!pair.server.session.flow.takesTurns)
         for _ in 0..<10 { lasting.send(Self.large) }
         pair.pump()
       }

@@ -185,7 +185,7 @@ extension HTTP2Connection: TLSConnectionDelegate {
     if session.role == .client, !tls.speaksHTTP2 { close("the server does not speak HTTP/2 (ALPN \"h2\")") }
   }
 
-  var readBytesMax: Int { session.needsTurn ? Self.readBytesWithoutTurn : .max }
+  var readBytesMax: Int { session.flow.needsTurn ? Self.readBytesWithoutTurn : .max }
 
   var placeForPlaintext: UnsafeMutableRawBufferPointer? { session.placeForData }
 

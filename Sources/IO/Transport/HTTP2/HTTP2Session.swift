@@ -26,6 +26,7 @@ final class HTTP2Session {
 
   let role: HTTP2Role
   let smallMessages: SmallMessageMemory
+  let flow: InboundFlow
   private(set) var limits: HTTP2Limits
   /// True if the peer is a node of the cluster.
   private var isPeerTrusted = false
@@ -35,8 +36,6 @@ final class HTTP2Session {
   private(set) var openStreams = 0
   /// True once a GOAWAY has announced that no new streams are accepted.
   private(set) var isDraining = false
-  /// True from `beginTurn` until a `largeMessageEnded`.
-  private(set) var hasTurn = false
   /// What the peer did wrong, if anything.
   private(set) var failure: String?
 
@@ -51,8 +50,6 @@ final class HTTP2Session {
   /// The stream that was looked up last, because most incoming frames belong to the same stream as the previous one.
   private var latest: HTTP2Stream?
   private var guardian: AbuseGuard
-  private var window: ConnectionWindow
-  private var turns = StreamTurns()
   /// The stream of the DATA frame being received, and the number of bytes still missing.
   private var incomingData: (id: Int32, left: Int) = (0, 0)
   /// Where the content that nghttp2 has passed on last ends, within the bytes being received.
@@ -80,9 +77,8 @@ final class HTTP2Session {
     self.limits = limits
     self.delegate = delegate
     guardian = AbuseGuard(limits.abuse)
-    let windowBytes = limits.connectionWindowBytes
-    window = role == .server ? ConnectionWindow(forClientUpTo: windowBytes) : ConnectionWindow(bytes: windowBytes)
     nghttp2 = makeSession(role, memory)
+    flow = InboundFlow(nghttp2, role: role, limits: limits)
     nghttp2_session_set_user_data(nghttp2, Unmanaged.passUnretained(self).toOpaque())
     submitSettings()
   }
@@ -129,7 +125,7 @@ final class HTTP2Session {
 
   /// Writes pending output to `buffer`. Returns the number of bytes; 0 if there is nothing more for now.
   func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
-    while let stream = turns.next() { widenWindow(of: stream) }
+    flow.giveTurns()
     guard nghttp2_session_want_write(nghttp2) != 0 else { return 0 }
     target = buffer
     filled = 0
@@ -173,13 +169,13 @@ final class HTTP2Session {
     latest = nil
     writable = []
     answered = []
-    turns = StreamTurns()
+    flow.close()
   }
 
   /// Undoes what a burst has left behind: narrow windows, and the objects of streams that have not been needed since the
   /// last call. Must not be called from a stream's handler.
   func trim() {
-    if turns.widenIfCalm() {
+    if flow.widenIfCalm() {
       submitSettings()
       needsFlush()
     }
@@ -260,55 +256,18 @@ final class HTTP2Session {
   func trustPeer() {
     isPeerTrusted = true
     limits.streamsMax = Self.streamsOfNodesMax
-    window = ConnectionWindow(bytes: limits.connectionWindowBytes)
+    flow.trustPeer(with: limits)
     submitSettings()
   }
 
   private func submitSettings() {
-    let windowBytes = takesTurns ? StreamTurns.narrowBytes : limits.streamWindowBytes
-    var settings = SessionSettings.entries(for: role, limits, windowBytes: windowBytes)
+    var settings = SessionSettings.entries(for: role, limits, windowBytes: flow.initialBytes)
     nghttp2_submit_settings(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), &settings, settings.count)
-    setWindow(window.bytes, of: 0)
+    flow.announceConnectionWindow()
   }
 
-  /// Sets the flow-control window of a stream, or of the connection for ID 0.
-  private func setWindow(_ bytes: Int, of id: Int32) {
-    nghttp2_session_set_local_window_size(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), id, Int32(bytes))
-  }
-
-  // MARK: Large requests in turns
-
-  /// True while the large requests of this connection have to wait for each other (`StreamTurns`).
-  var takesTurns: Bool { turns.phase != .wide }
-
-  /// True if the peer is a client that needs `beginTurn` for its next large request (`ConnectionTurns`).
-  var needsTurn: Bool { role == .server && !isPeerTrusted && !hasTurn && MemoryPressure.isRising }
-
-  func beginTurn() {
-    hasTurn = true
-    if takesTurns { turns.takeMemory() } else { stream(incomingData.id)?.takeMessageMemory() }
-  }
-
-  /// A large message is complete, or has been given up. The turn goes on for those that were interleaved with it: they
-  /// would hold their memory for as long as the connection waits for its next one.
-  func largeMessageEnded() { if hasTurn { hasTurn = StreamTurns.areUnderWay(all) } }
-
-  private func narrowWindowsIfCrowded() {
-    guard role == .server, !isPeerTrusted, limits.streamWindowBytes > StreamTurns.narrowBytes else { return }
-    if turns.narrowIfCrowded(all) { submitSettings() }
-  }
-
-  /// The new size applies to the open streams too, so some of them cannot send any more.
-  private func settingsAcknowledged() {
-    let windowBytes = nghttp2_session_get_local_settings(nghttp2, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE)
-    guard turns.phase == .narrowing, windowBytes == StreamTurns.narrowBytes else { return }
-    turns.narrowed()
-    for stream in openStreamObjects.sorted(by: { $0.id < $1.id }) where turns.dataReceived(on: stream) {
-      widenWindow(of: stream)
-    }
-  }
-
-  private func widenWindow(of stream: HTTP2Stream) { setWindow(limits.streamWindowBytes, of: stream.id) }
+  /// Lets the connection receive its next large request (`ConnectionTurns`).
+  func beginTurn() { flow.beginTurn(receiving: stream(incomingData.id)) }
 
   // MARK: What streams ask for
 
@@ -342,6 +301,8 @@ final class HTTP2Session {
     nghttp2_session_consume_stream(nghttp2, id, count)
     needsFlush()
   }
+
+  func largeMessageEnded() { flow.largeMessageEnded(among: all) }
 
   func becameWritable(_ stream: HTTP2Stream) { writable.append(stream) }
 
@@ -431,24 +392,21 @@ extension HTTP2Session {
   }
 
   func frameBegan(_ header: nghttp2_frame_hd) {
-    let isPlainData =
-      UInt32(header.type) == NGHTTP2_DATA.rawValue && header.flags & UInt8(NGHTTP2_FLAG_PADDED.rawValue) == 0
-    incomingData = isPlainData ? (header.stream_id, header.length) : (0, 0)
+    let isData = UInt32(header.type) == NGHTTP2_DATA.rawValue
+    let isPadded = header.flags & UInt8(NGHTTP2_FLAG_PADDED.rawValue) != 0
+    incomingData = isData && !isPadded ? (header.stream_id, header.length) : (0, 0)
+    if isData { flow.dataFrameBegan(header) }
   }
 
   func dataReceived(_ stream: HTTP2Stream?, _ bytes: UnsafeRawBufferPointer) {
     incomingData.left -= bytes.count
     dataEnd = bytes.baseAddress?.advanced(by: bytes.count)
-    nghttp2_session_consume_connection(nghttp2, bytes.count)
-    if window.grow(afterReceiving: bytes.count) { setWindow(window.bytes, of: 0) }
+    flow.creditConnection(bytes.count)
     guard let stream else { return }
     let isFirst = stream.receivedBytes == 0
     stream.dataReceived(bytes)
-    switch turns.phase {
-    case .wide: if isFirst, StreamTurns.needsTurn(stream) { narrowWindowsIfCrowded() }
-    case .narrowing: break
-    case .narrow: if turns.dataReceived(on: stream) { widenWindow(of: stream) }
-    }
+    if isFirst, StreamTurns.needsTurn(stream), flow.narrowIfCrowded(all) { submitSettings() }
+    flow.dataReceived(on: stream)
   }
 
   func frameReceived(_ frame: UnsafePointer<nghttp2_frame>, _ stream: HTTP2Stream?) {
@@ -467,7 +425,7 @@ extension HTTP2Session {
       count(.reset, "resets of streams")
     case NGHTTP2_PING.rawValue: pingReceived(frame)
     case NGHTTP2_SETTINGS.rawValue:
-      guard header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 else { return settingsAcknowledged() }
+      guard header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 else { return flow.settingsAcknowledged(all) }
       count(.settings, "SETTINGS frames")
       delegate?.settingsReceived()
     case NGHTTP2_PRIORITY.rawValue: count(.empty, "PRIORITY frames")
@@ -512,7 +470,7 @@ extension HTTP2Session {
   func streamClosed(_ stream: HTTP2Stream, _ code: UInt32) {
     guard stream.isOpen else { return }
     openStreams -= 1
-    if stream.wantsWideWindow { turns.remove(stream) }
+    flow.streamClosed(stream)
     stream.close(streamEnd(stream, code))
     idle.append(stream)
     delegate?.streamEnded()

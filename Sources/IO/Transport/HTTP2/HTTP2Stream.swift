@@ -343,7 +343,7 @@ final class HTTP2Stream {
   }
 
   /// Takes the memory for a message that has waited for its turn, unless its connection still has to.
-  func takeMessageMemory() { if session?.needsTurn != true { assembler.takeMemory() } }
+  func takeMessageMemory() { if session?.flow.needsTurn != true { assembler.takeMemory() } }
 
   func dataReceived(_ bytes: UnsafeRawBufferPointer) {
     uncredited += bytes.count
@@ -407,7 +407,7 @@ final class HTTP2Stream {
 
   private var memoryRule: MessageAssembler.MemoryRule {
     guard let session, usesMemoryBudget, session.limits.usesMemoryBudget else { return .uncounted }
-    return session.takesTurns && !hasReceivedMessage || session.needsTurn ? .countedInTurn : .counted
+    return session.flow.takesTurns && !hasReceivedMessage || session.flow.needsTurn ? .countedInTurn : .counted
   }
 
   private func deliver(_ message: ByteSlice, _ isCompressed: Bool) {

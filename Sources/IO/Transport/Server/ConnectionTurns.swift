@@ -60,7 +60,7 @@ struct ConnectionTurns {
   mutating func removeEnded(at now: Instant) {
     let patience = Self.patience
     turns.removeAll { [budget] turn in
-      let isReceiving = turn.connection.session.hasTurn && turn.connection.isReady && !turn.connection.isPaused
+      let isReceiving = turn.connection.session.flow.hasTurn && turn.connection.isReady && !turn.connection.isPaused
       if isReceiving, now - turn.since < patience { return false }
       turn.connection.turnHistory.add(now - turn.since)
       budget(turn.pace).add(-turn.bytes)

@@ -43,7 +43,7 @@ final class ReadPauses {
     if connection.pauseReading() {
       let pause = Pause(connection: connection, since: loop.now, reasons: [isNeeded], pingedAt: loop.now)
       // What has been let in is finished before anything else takes memory.
-      pauses.insert(pause, at: connection.session.hasTurn ? 0 : pauses.count)
+      pauses.insert(pause, at: connection.session.flow.hasTurn ? 0 : pauses.count)
       startChecking()
     } else if connection.isPaused, let index = pauses.lastIndex(where: { $0.connection === connection }) {
       pauses[index].reasons.append(isNeeded)
@@ -61,7 +61,7 @@ final class ReadPauses {
 
   /// Pauses `connection` if large requests have to wait, or if it is not its turn.
   func largeRequestIsArriving(on connection: HTTP2Connection) {
-    guard reasonAgainstLarge != nil || connection.session.needsTurn, !connection.isPaused else { return }
+    guard reasonAgainstLarge != nil || connection.session.flow.needsTurn, !connection.isPaused else { return }
     let missingBytes = connection.session.missingBytesOfLargeMessage
     turns.removeEnded(at: loop.now)
     if reasonAgainstLarge == nil, turns.give(to: connection, missingBytes: missingBytes, at: loop.now) {
