@@ -51,7 +51,7 @@ dev: build ## start a cluster and keep it up (NEWSWIRE_DATA=DIR)
 	@exec $(BIN)/newswire dev --data "$${NEWSWIRE_DATA:-.build/dev}"
 
 .PHONY: test
-test: test-swift test-simulation test-fuzz test-programs test-package ## all tests
+test: test-swift test-simulation test-fuzz test-programs test-package test-java ## all tests
 
 .PHONY: test-swift
 test-swift: deps
@@ -104,6 +104,12 @@ test-command-line: build
 .PHONY: test-package
 test-package: build
 	$(PYTEST) Tests/Package
+
+# Only this needs a JDK, so `make run` does not install one.
+.PHONY: test-java
+test-java: build
+	@deploy/deps Tests/Java/packages.txt
+	$(PYTEST) Tests/Java
 
 .PHONY: test-interop
 test-interop: build
