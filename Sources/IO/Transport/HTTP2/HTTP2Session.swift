@@ -514,9 +514,8 @@ extension HTTP2Session {
 
   private func pingReceived(_ frame: UnsafePointer<nghttp2_frame>) {
     guard frame.pointee.hd.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) != 0 else { return count(.ping, "PING frames") }
-    var data = frame.pointee.ping.opaque_data
-    let opaque = withUnsafeBytes(of: &data) { UInt64(bigEndian: $0.loadUnaligned(as: UInt64.self)) }
-    delegate?.pingAnswered(opaque)
+    // Not by `withUnsafeBytes`: Swift 6.3's optimizer drops the copy that it would read from.
+    delegate?.pingAnswered(UInt64(bigEndian: unsafeBitCast(frame.pointee.ping.opaque_data, to: UInt64.self)))
   }
 
   private func goAwayReceived(_ frame: UnsafePointer<nghttp2_frame>) {
