@@ -25,6 +25,19 @@ def test_a_size_that_is_only_announced_holds_no_memory_of_earlier_requests(tmp_p
         assert peak_bytes(cluster.pid("broker-1")) < 280 * MIB
 
 
+def test_a_proxy_that_must_pass_on_a_waiting_request_first_is_not_kept_waiting(tmp_path):
+    streams = range(1, 80, 2)
+    with Cluster(tmp_path) as cluster, Peer(cluster) as peer:
+        peer.begin()
+        assert peer.send(b"".join(frame(1, 4, n, HEADERS_OF_CALL) + data(n, prefix(MIB) + bytes(4091)) for n in streams))
+        peer.await_pong()
+        # The crowd has made the broker narrow its windows. Only the first request gets a wide one.
+        assert peer.send(frame(4, 1))
+        *_, (_, _, _, ping) = peer.frames_until(lambda found: found[0] == 6)
+        assert peer.send(frame(6, 1, payload=ping))
+        peer.frames_until(lambda found: found[0] == 8 and found[2] == streams[-1])
+
+
 @pytest.mark.parametrize("as_trailers", [False, True])
 def test_large_headers_take_bounded_memory(tmp_path, as_trailers):
     # A field of 3,500 bytes enters HPACK's table, and a byte repeats it.

@@ -143,7 +143,7 @@ struct HTTP2ConnectionTests {
         func giveAll(of bytes: Int = 1 << 20, at time: Duration) {
           turns.beginRound(at: Instant(0) + time)
           journal.add(
-            "\((0..<50).count { _ in turns.give(to: connection, missingBytes: bytes, at: Instant(0) + time) })")
+            "\((0..<50).count { _ in turns.give(to: connection, requestBytes: bytes, at: Instant(0) + time) })")
         }
         giveAll(at: .zero)
         giveAll(at: .milliseconds(49))
@@ -166,7 +166,7 @@ struct HTTP2ConnectionTests {
         var turns = ConnectionTurns { _ in budget }
         for megabytes in [[2, 3, 1], [1]] {
           turns.beginRound(at: Instant(0))
-          journal.add("\(megabytes.map { turns.give(to: connection, missingBytes: $0 << 20, at: Instant(0)) })")
+          journal.add("\(megabytes.map { turns.give(to: connection, requestBytes: $0 << 20, at: Instant(0)) })")
         }
         connection.close("done")
       })
@@ -181,7 +181,7 @@ struct HTTP2ConnectionTests {
         let (others, fast) = (MemoryBudget(bytesMax: roomOfOthers), MemoryBudget(bytesMax: 4 << 20))
         var turns = ConnectionTurns { $0 == .fast ? fast : others }
         for _ in 0..<2 {
-          journal.add("\((0..<50).count { _ in turns.give(to: connection, missingBytes: 1 << 20, at: Instant(0)) })")
+          journal.add("\((0..<50).count { _ in turns.give(to: connection, requestBytes: 1 << 20, at: Instant(0)) })")
           connection.session.largeMessageEnded()
           turns.beginRound(at: Instant(0) + .milliseconds(1))
         }

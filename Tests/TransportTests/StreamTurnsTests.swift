@@ -139,6 +139,36 @@ struct StreamTurnsTests {
     }
   }
 
+  /// What happens between two checks of a connection whose stalled requests hold up another.
+  enum Interval: Codable {
+    case silent, answered, progress, paused
+  }
+
+  @Test(
+    "stop waiting only if their peer answers a ping, but sends nothing of those whose turn it is",
+    arguments: [
+      ([.silent, .silent, .answered], true), ([.silent, .silent, .silent, .silent, .answered], true),
+      ([.silent, .silent, .silent, .silent], false), ([.silent, .answered], false),
+      ([.silent, .silent, .progress, .answered], false), ([.silent, .silent, .paused, .answered], false),
+    ] as [([Interval], Bool)])
+  func standstill(intervals: [Interval], isOver: Bool) async {
+    await #expect(processExitsWith: .success) { [intervals = intervals as [Interval], isOver = isOver as Bool] in
+      let pair = Self.connect()
+      let stalled = try Self.stall(40, on: pair)
+      try pair.open().stream.send(Self.large)
+      pair.pump()
+      let flow = pair.server.session.flow
+      for interval in intervals {
+        if interval == .answered { flow.pingAnswered() }
+        if interval == .progress { stalled[0].send(raw: .init([1])) }
+        pair.pump()
+        _ = flow.checkProgress(isReading: interval != .paused)
+      }
+      pair.pump()
+      #expect(pair.server.requests[40].handler.messages.count == (isOver ? 1 : 0))
+    }
+  }
+
   /// A frame with a message of 16 KiB, on the first stream of a connection.
   private static let frame = RawFrame.frame(0, 0, 1, [0, 0, 0, 0x3f, 0xfb] + large[..<0x3ffb])
 

@@ -44,6 +44,9 @@ final class HTTP2Connection {
   /// Identifies the ping that accompanies a shutdown notice.
   private static let drainPing: UInt64 = 0x6e77_6472_6169_6e00
   private static let keepalivePing: UInt64 = 0x6e77_616c_6976_6500
+  private static let progressPing: UInt64 = 0x6e77_7475_726e_7300
+  /// How often streams that wait for their turn are checked for a standstill, which takes three checks to prove.
+  private static let progressInterval = Duration.milliseconds(100)
   /// How long to wait for the peer to receive a shutdown notice.
   private static let drainNotice = Duration.seconds(1)
   /// A side that has sent nothing for this long pings a peer that is in the middle of a message.
@@ -73,6 +76,7 @@ final class HTTP2Connection {
   private var keepaliveTimer: LoopTimer?
   private var pingTimer: LoopTimer?
   private var drainTimer: LoopTimer?
+  private var progressTimer: LoopTimer?
   private var lastReceived: Instant
   /// From when on reading may be paused; never while it is.
   private var pausesFrom = Instant(.min)
@@ -173,8 +177,19 @@ final class HTTP2Connection {
     if lastReceived <= sent { close("no answer to a ping within \(options.keepalive.timeout.inWords)") }
   }
 
+  private func watchProgress() {
+    progressTimer = loop.schedule(every: Self.progressInterval) { [self] in
+      guard session.flow.hasWaitingStreams else {
+        progressTimer.take()?.cancel()
+        return
+      }
+      if session.flow.checkProgress(isReading: !isPaused) { session.ping(Self.progressPing) }
+      session.needsFlush()
+    }
+  }
+
   private func cancelTimers() {
-    for timer in [handshakeTimer, keepaliveTimer, pingTimer, drainTimer] { timer?.cancel() }
+    for timer in [handshakeTimer, keepaliveTimer, pingTimer, drainTimer, progressTimer] { timer?.cancel() }
   }
 }
 
@@ -197,7 +212,8 @@ extension HTTP2Connection: TLSConnectionDelegate {
       ping()
     }
     guard session.receive(bytes, at: lastReceived) else { return false }
-    if session.role == .server, session.missingBytesOfLargeMessage > 0 { owner?.largeRequestIsArriving(on: self) }
+    if session.role == .server, session.bytesOfLargeMessage > 0 { owner?.largeRequestIsArriving(on: self) }
+    if progressTimer == nil, session.flow.hasWaitingStreams { watchProgress() }
     return true
   }
 
@@ -245,6 +261,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
 
   func pingAnswered(_ opaque: UInt64) {
     if opaque == Self.drainPing, isDraining { session.refuseNewStreams() }
+    if opaque == Self.progressPing { session.flow.pingAnswered() }
     if opaque == Self.keepalivePing {
       pingTimer?.cancel()
       pingTimer = nil

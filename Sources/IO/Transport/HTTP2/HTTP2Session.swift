@@ -112,8 +112,8 @@ final class HTTP2Session {
   /// True if only a part of a DATA frame has arrived.
   var awaitsData: Bool { isWithinData && incomingData.left > 0 }
 
-  /// What is missing of the large message to which the latest frame belongs; 0 if there is none.
-  var missingBytesOfLargeMessage: Int { stream(incomingData.id)?.missingBytesOfLargeMessage ?? 0 }
+  /// The size of the incomplete large message to which the latest frame belongs; 0 if there is none.
+  var bytesOfLargeMessage: Int { stream(incomingData.id)?.bytesOfLargeMessage ?? 0 }
 
   /// Where to put the next bytes, if they all belong to the middle of one large message.
   var placeForData: UnsafeMutableRawBufferPointer? {

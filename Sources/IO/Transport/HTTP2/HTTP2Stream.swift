@@ -90,7 +90,7 @@ final class HTTP2Stream {
   var isRemoteEnded: Bool { endHasCome }
   /// How much of the first message is still expected; 0 until its size is known.
   var missingBytesOfFirstMessage: Int { hasReceivedMessage || isDiscarding ? 0 : assembler.missingBytes }
-  var missingBytesOfLargeMessage: Int { assembler.missingBytesOfLargeMessage }
+  var bytesOfLargeMessage: Int { assembler.bytesOfLargeMessage }
   var arrivedBytesOfMessage: Int { assembler.arrivedBytes }
   /// False while too much is queued. After it has been false, the handler's `writable` is called once that changes.
   var isWritable: Bool {
@@ -400,7 +400,7 @@ final class HTTP2Stream {
   func detach() { (session, handler) = (nil, nil) }
 
   private func dropIncompleteMessage() {
-    let isLarge = missingBytesOfLargeMessage > 0
+    let isLarge = bytesOfLargeMessage > 0
     assembler.reset()
     if isLarge { session?.largeMessageEnded() }
   }

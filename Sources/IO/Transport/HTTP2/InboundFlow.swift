@@ -89,6 +89,13 @@ final class InboundFlow {
   /// Widens the windows of the streams whose turn has come.
   func giveTurns() { while let stream = turns.next() { setWindow(wideBytes, of: stream.id) } }
 
+  var hasWaitingStreams: Bool { turns.hasWaitingStreams }
+
+  /// Called at intervals while streams wait. Returns true if the peer must be pinged, and `pingAnswered` called.
+  func checkProgress(isReading: Bool) -> Bool { turns.checkProgress(isReading: isReading) }
+
+  func pingAnswered() { turns.pingAnswered() }
+
   func streamClosed(_ stream: HTTP2Stream) { if stream.wantsWideWindow { turns.remove(stream) } }
 
   // MARK: Turns among connections

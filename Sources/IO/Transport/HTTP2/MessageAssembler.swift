@@ -42,8 +42,8 @@ struct MessageAssembler {
   /// How much of the current message has not arrived yet; 0 until its size is known.
   var missingBytes: Int { prefixCount == 5 ? length - filled : 0 }
 
-  /// The same, but 0 for a message that is too small to count against the budget.
-  var missingBytesOfLargeMessage: Int { length >= MessageMemory.pooledBytesMin ? missingBytes : 0 }
+  /// The size of the current message; 0 between messages, and if it is too small to count against the budget.
+  var bytesOfLargeMessage: Int { missingBytes > 0 && length >= MessageMemory.pooledBytesMin ? length : 0 }
 
   /// The result of processing received bytes.
   enum Step {

@@ -21,7 +21,7 @@ final class MemoryBudget: Sendable {
 
   init(bytesMax: Int) { limit = Atomic(bytesMax) }
 
-  /// What is still missing of the large requests whose turn it is (`ConnectionTurns`).
+  /// The large requests whose turn it is (`ConnectionTurns`).
   static func admitted(at pace: SenderPace) -> MemoryBudget { admitted[pace.rawValue] }
 
   /// Sets the maximum number of bytes.

@@ -12,6 +12,17 @@ struct StreamTurns {
     case narrow
   }
 
+  /// How far the peer has shown that it cannot use its turns.
+  private enum Standstill {
+    case unproven
+    /// Nothing has arrived between two checks.
+    case pinged
+    /// The peer has answered since, so neither it nor the network is merely slow.
+    case answered
+    /// Still nothing has arrived.
+    case proven
+  }
+
   /// Small requests fit into it, and never wait. Each of thousands of waiting streams holds this much.
   static let narrowBytes = MessageMemory.pooledBytesMin
   /// How much of a connection's requests may be on its way.
@@ -24,6 +35,12 @@ struct StreamTurns {
   /// Oldest first.
   private var waiting: [HTTP2Stream] = []
   private var arriving: [HTTP2Stream] = []
+  private var standstill = Standstill.unproven
+  /// What was missing of the arriving messages at the last check; nil if a turn has been given since.
+  private var missingBytesAtCheck: Int?
+
+  var hasWaitingStreams: Bool { !waiting.isEmpty }
+  private var missingBytes: Int { arriving.reduce(0) { $0 + $1.missingBytesOfFirstMessage } }
 
   /// True if the stream's first message is incomplete, and does not fit into a narrow window.
   static func needsTurn(_ stream: HTTP2Stream) -> Bool {
@@ -85,13 +102,36 @@ struct StreamTurns {
   mutating func next() -> HTTP2Stream? {
     guard !waiting.isEmpty else { return nil }
     arriving.removeAll { $0.missingBytesOfFirstMessage == 0 }
-    let missingBytes = arriving.reduce(0) { $0 + $1.missingBytesOfFirstMessage }
-    guard arriving.count < (MemoryPressure.isRising ? 1 : Self.turnsMax), missingBytes < Self.missingBytesMax else {
-      return nil
-    }
+    guard standstill == .proven || hasRoom else { return nil }
+    missingBytesAtCheck = nil
     let stream = waiting.removeFirst()
     stream.takeMessageMemory()
     arriving.append(stream)
     return stream
   }
+
+  private var hasRoom: Bool {
+    arriving.count < (MemoryPressure.isRising ? 1 : Self.turnsMax) && missingBytes < Self.missingBytesMax
+  }
+
+  // MARK: Standstills
+
+  /// Called at intervals while streams wait. Returns true if the peer must be pinged.
+  ///
+  /// A proxy may be unable to send the request whose turn it is before it has passed on a waiting one, as HAProxy is. Once
+  /// that is proven, no stream waits any more until the crowd has gone.
+  mutating func checkProgress(isReading: Bool) -> Bool {
+    guard standstill != .proven else { return false }
+    let missingBytes = missingBytes
+    guard exchange(&missingBytesAtCheck, with: missingBytes) == missingBytes, isReading else {
+      standstill = .unproven
+      return false
+    }
+    let mustPing = standstill == .unproven
+    standstill = standstill == .answered ? .proven : .pinged
+    return mustPing
+  }
+
+  /// The peer has answered the ping that `checkProgress` asked for.
+  mutating func pingAnswered() { if standstill == .pinged { standstill = .answered } }
 }

@@ -35,11 +35,12 @@ struct ConnectionTurns {
 
   /// Gives `connection` a turn, which lasts until `HTTP2Session.largeMessageEnded`. Returns false if there is no room for
   /// that, or another has come first. One of each pace is always possible, whatever other loops have taken.
-  mutating func give(to connection: HTTP2Connection, missingBytes: Int, at now: Instant) -> Bool {
+  mutating func give(to connection: HTTP2Connection, requestBytes: Int, at now: Instant) -> Bool {
     let pace = connection.turnHistory.pace
     guard !crowded.contains(pace) else { return false }
-    // A single read can bring that much, however small the request is.
-    let bytes = max(missingBytes, EventLoop.readBufferBytes)
+    // All of a request goes to a disk's queue, however little is missing. And a single read can bring that much, however
+    // small the request is.
+    let bytes = max(requestBytes, EventLoop.readBufferBytes)
     guard hasRoom(for: bytes, at: pace) || !turns.contains(where: { $0.pace == pace }) else {
       crowded.insert(pace)
       return false

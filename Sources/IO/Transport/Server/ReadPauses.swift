@@ -62,9 +62,9 @@ final class ReadPauses {
   /// Pauses `connection` if large requests have to wait, or if it is not its turn.
   func largeRequestIsArriving(on connection: HTTP2Connection) {
     guard reasonAgainstLarge != nil || connection.session.flow.needsTurn, !connection.isPaused else { return }
-    let missingBytes = connection.session.missingBytesOfLargeMessage
+    let requestBytes = connection.session.bytesOfLargeMessage
     turns.removeEnded(at: loop.now)
-    if reasonAgainstLarge == nil, turns.give(to: connection, missingBytes: missingBytes, at: loop.now) {
+    if reasonAgainstLarge == nil, turns.give(to: connection, requestBytes: requestBytes, at: loop.now) {
       return startChecking()
     }
     pause(connection) { [self] in reasonAgainstLarge != nil }
@@ -81,8 +81,8 @@ final class ReadPauses {
     // A few at a time, because each has requests waiting in its socket.
     var resumableCount = pauses.count / 32 + 1
     func mayResume(_ pause: Pause) -> Bool {
-      let missingBytes = pause.connection.session.missingBytesOfLargeMessage
-      if missingBytes > 0 { return turns.give(to: pause.connection, missingBytes: missingBytes, at: now) }
+      let requestBytes = pause.connection.session.bytesOfLargeMessage
+      if requestBytes > 0 { return turns.give(to: pause.connection, requestBytes: requestBytes, at: now) }
       resumableCount -= 1
       return resumableCount >= 0
     }
