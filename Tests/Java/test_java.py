@@ -61,4 +61,5 @@ def test_a_burst_of_several_times_the_brokers_memory_is_written(cluster, client,
     cluster.create_topic("news", 6)
     assert Counter(client("news", "burst", connections, calls, size)) == {"1 written": connections * calls}
     pid = cluster.pid("broker-1")
-    assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
+    # It usually takes 140 to 190 MB, and over 240 if nearly complete requests wait for their connection's next turn.
+    assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 225e6
