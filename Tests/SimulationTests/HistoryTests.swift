@@ -64,6 +64,9 @@ struct HistoryTests {
   @Test("sees what the winner of an unclean election writes after a truncation has emptied its cleaned log")
   func emptiedLog() { #expect(History(seed: 70_001_783, plan: HistoryPlan()).run().violation == nil) }
 
+  @Test("knows a cleaned batch that begins before the log of an unclean election's winner")
+  func straddlingBatch() { #expect(History(seed: 70_009_738, plan: HistoryPlan()).run().violation == nil) }
+
   @Test("knows the records that come back when the winner of an unclean election could not save its start")
   func unsavedStart() { #expect(History(seed: 70_006_252, plan: HistoryPlan()).run().violation == nil) }
 }

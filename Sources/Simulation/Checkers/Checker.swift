@@ -228,9 +228,8 @@ final class Checker {
   /// What lies before an era's start was acknowledged in an earlier one. A restart brings it back if a full disk has kept
   /// the start from being saved.
   private func isReadable(_ batch: SimulatedLog.Stored, in era: Era) -> Bool {
-    let known = committed[era] ?? Committed()
-    guard batch.header.baseOffset < known.start else { return isKnown(batch, of: era, in: known) }
-    return era.withEarlier.dropFirst().contains { isKnown(batch, of: $0, in: committed[$0] ?? Committed()) }
+    let eras = batch.header.baseOffset < committed[era]?.start ?? .zero ? era.withEarlier : [era]
+    return eras.contains { isKnown(batch, of: $0, in: committed[$0] ?? Committed()) }
   }
 
   /// Checks at the end of the run, after healing, that a replica holds every acknowledged record.
