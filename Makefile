@@ -171,6 +171,11 @@ torture: build ## lose brokers, networks and disks at random under load, and che
 races: deps ## look for data races with ThreadSanitizer (TESTS="Tests/CommandLine -k produce")
 	@Tests/Races/run $(TESTS)
 
+.PHONY: optimized-tests
+optimized-tests: deps ## run the Swift tests in a release build, to find what the optimizer gets wrong
+	swift build -c release --scratch-path .build/optimized --build-tests -Xswiftc -enable-testing
+	@Tests/swift-tests -c release --scratch-path .build/optimized
+
 .PHONY: fuzz
 fuzz: deps ## fuzz every decoder at the border (MINUTES=N in all, or TARGET=NAME alone)
 	@Tests/Fuzz/run $(or $(MINUTES),17) $(TARGET)
