@@ -200,6 +200,21 @@ struct DamageTests {
     #expect(try state(cluster).folder(on: BrokerID(2)) == folder)
   }
 
+  @Test("that other folder is named even if it has failed, so that the absent one's copy never counts again")
+  func newDiskThatHasFailed() throws {
+    var cluster = try threeReplicas()
+    try cluster.pass(.seconds(5))
+    let folder = UUID128(high: 0xf1, low: 7)
+    try restart(&cluster, 2, folders: [folder])
+    let broker = try #require(cluster.image.broker(BrokerID(2)))
+    let heartbeat = BrokerHeartbeat(
+      id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset,
+      folderFaults: FolderFaults(failed: [folder]))
+    try cluster.ask(.brokerHeartbeat(heartbeat))
+    try restart(&cluster, 3)
+    #expect(try state(cluster).folder(on: broker.id) == folder)
+  }
+
   private static let present = UUID128(high: 0xf0, low: 1)
   private static let other = UUID128(high: 0xf0, low: 100)
 

@@ -34,11 +34,12 @@ private struct Host: DiskInventory {
   /// Tells of metadata in which broker 2 leads, and this broker has its replica in `folder`, or none.
   @discardableResult
   mutating func assign(
-    _ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5, isInDoubt: Bool = false
+    _ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5, isInDoubt: Bool = false,
+    namesFolder: Bool = true
   ) throws
     -> [String]
   {
-    let own = folder.map { [ReplicaPlace(broker: BrokerID(1), folder: $0)] } ?? []
+    let own = folder.map { [ReplicaPlace(broker: BrokerID(1), folder: namesFolder ? $0 : nil)] } ?? []
     let state = PartitionState(
       replicas: own + [ReplicaPlace(broker: BrokerID(2), folder: nil)],
       isr: (inSync ? own.map(\.broker) : []) + [BrokerID(2)], leader: BrokerID(2), leaderEpoch: LeaderEpoch(epoch),
@@ -121,6 +122,12 @@ struct ReplicaRosterTests {
   func inDoubt(named: UUID128) throws {
     var host = Host(copiesIn: second, first)
     #expect(try host.assign(named, isInDoubt: true) == ["put aside 2", "serve 1"])
+  }
+
+  @Test("if the metadata names no folder, the most complete copy counts")
+  func unnamed() throws {
+    var host = Host(copiesIn: first, second)
+    #expect(try host.assign(first, namesFolder: false) == ["put aside 1", "serve 2"])
   }
 
   @Test("a copy in another folder is used only if others count on it", arguments: [true, false])

@@ -64,6 +64,9 @@ struct HistoryTests {
   @Test("sees what the winner of an unclean election writes after a truncation has emptied its cleaned log")
   func emptiedLog() { #expect(History(seed: 70_001_783, plan: HistoryPlan()).run().violation == nil) }
 
+  @Test("loses nothing when a disk returns that was given up while its broker's other one had failed")
+  func returningDisk() { #expect(History(seed: 70_009_889, plan: HistoryPlan()).run().violation == nil) }
+
   @Test("knows a cleaned batch that begins before the log of an unclean election's winner")
   func straddlingBatch() { #expect(History(seed: 70_009_738, plan: HistoryPlan()).run().violation == nil) }
 
