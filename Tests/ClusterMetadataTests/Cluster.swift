@@ -120,12 +120,13 @@ struct Cluster {
 
   @discardableResult
   mutating func heartbeat(
-    _ id: Int32, wantsShutdown: Bool = false, isFull: Bool = false, sizes: [TopicPartition: Int] = [:]
+    _ id: Int32, wantsShutdown: Bool = false, isFull: Bool = false, failed: Set<UUID128> = [],
+    sizes: [TopicPartition: Int] = [:]
   ) throws -> BrokerHeartbeat.Reply {
     let broker = try #require(image.broker(BrokerID(id)))
     let heartbeat = BrokerHeartbeat(
       id: broker.id, epoch: broker.epoch, appliedEndOffset: image.endOffset, wantsShutdown: wantsShutdown,
-      folderFaults: FolderFaults(full: isFull ? Set(broker.registration.folders) : []), sizes: sizes)
+      folderFaults: FolderFaults(failed: failed, full: isFull ? Set(broker.registration.folders) : []), sizes: sizes)
     guard case .brokerHeartbeat(let reply) = try ask(.brokerHeartbeat(heartbeat)) else { throw UnexpectedReply() }
     return reply
   }

@@ -206,13 +206,9 @@ struct DamageTests {
     try cluster.pass(.seconds(5))
     let folder = UUID128(high: 0xf1, low: 7)
     try restart(&cluster, 2, folders: [folder])
-    let broker = try #require(cluster.image.broker(BrokerID(2)))
-    let heartbeat = BrokerHeartbeat(
-      id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset,
-      folderFaults: FolderFaults(failed: [folder]))
-    try cluster.ask(.brokerHeartbeat(heartbeat))
+    try cluster.heartbeat(2, failed: [folder])
     try restart(&cluster, 3)
-    #expect(try state(cluster).folder(on: broker.id) == folder)
+    #expect(try state(cluster).folder(on: BrokerID(2)) == folder)
   }
 
   private static let present = UUID128(high: 0xf0, low: 1)

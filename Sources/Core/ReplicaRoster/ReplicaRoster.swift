@@ -159,7 +159,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   private func choose(
     among copies: [FoundReplica<Log>], _ assignment: ReplicaAssignment, _ disks: any DiskInventory
   ) -> FoundReplica<Log>? {
-    // Metadata from a backup may name a disk that the replica has left since. A copy that cannot be read may have most.
+    // Metadata may name no disk, or, from a backup, one that the replica has left since. A copy that cannot be read may
+    // have most.
     if assignment.state.isInDoubt || assignment.folder == nil {
       return copies.first { $0.reach == nil } ?? copies.max { $0.reach ?? .nothing < $1.reach ?? .nothing }
     }

@@ -1,7 +1,6 @@
 import ClusterMetadata
 import Model
 import Partition
-import SegmentedLog
 
 /// An operator who accepts the loss of records as soon as a partition has no leader.
 ///

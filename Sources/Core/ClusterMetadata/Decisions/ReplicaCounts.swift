@@ -40,11 +40,10 @@ struct ReplicaCounts: Sendable {
   /// The broker with its load, for use in a placement. If all its folders are full or have failed, replicas wait in
   /// one of them. A replica without a named folder could later be taken for an outdated copy on a disk that returns.
   func load(of broker: Broker) -> PlacementBroker {
-    let choices = [broker.usableFolders, broker.soundFolders, broker.registration.folders]
     let held = replicas[broker.id] ?? [:]
     let folders = held.compactMap { folder, count in folder.map { ($0, count) } }
     return PlacementBroker(
-      id: broker.id, rack: broker.registration.rack, folders: choices.first { !$0.isEmpty } ?? [],
+      id: broker.id, rack: broker.registration.rack, folders: broker.bestFolders,
       leaderCount: leaders[broker.id] ?? 0, replicaCount: held.values.reduce(0, +),
       replicasPerFolder: Dictionary(uniqueKeysWithValues: folders))
   }

@@ -101,15 +101,17 @@ public struct Broker: Hashable, Sendable {
   /// The broker's availability for a replica in `folder`, or in any of its folders if that is nil. In a full folder it
   /// counts as shutting down, so it keeps only what no other broker can lead.
   public func availability(of folder: UUID128?) -> BrokerAvailability {
-    guard let folder = folder ?? bestFolder else { return availability }
+    guard let folder = folder ?? bestFolders.first else { return availability }
     if lacks(folder) || folderFaults.failed.contains(folder) { return .fenced }
     return availability == .active && folderFaults.full.contains(folder) ? .shuttingDown : availability
   }
 
-  /// A folder with as few faults as possible; nil if the broker has registered none.
-  private var bestFolder: UUID128? {
-    let folders = registration.folders
-    return folders.first(where: hasRoom) ?? folders.first { !folderFaults.failed.contains($0) } ?? folders.first
+  /// The folders with as few faults as possible; none only if the broker has registered none.
+  var bestFolders: [UUID128] {
+    let usable = usableFolders
+    guard usable.isEmpty else { return usable }
+    let sound = soundFolders
+    return sound.isEmpty ? registration.folders : sound
   }
 
   /// True if the broker has registered without this folder.
