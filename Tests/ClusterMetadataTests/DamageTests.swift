@@ -178,6 +178,30 @@ struct DamageTests {
     #expect(try state(cluster).leader == BrokerID(2))
   }
 
+  @Test("a damaged replica that then loses what it had not synced counts with what is left")
+  func damagedAndUnsynced() throws {
+    var cluster = try Cluster(brokers: 2)
+    try cluster.create("orders", assignments: [[1, 2]], overrides: ["flush": "os"])
+    try cluster.pass(.seconds(5))
+    try restart(&cluster, 1, left: position(0, 100))
+    for (id, left) in [(Int32(1), position(0, 50)), (2, position(0, 100))] {
+      let registration = Cluster.registration(broker: id, incarnation: 3)
+      let unsynced = [try cluster.place("orders", 0): left]
+      try cluster.ask(.registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
+      try cluster.heartbeat(id)
+    }
+    #expect(try state(cluster).leader == BrokerID(2))
+  }
+
+  @Test("a replica that counts for nothing does not count again because damage is found in it")
+  func damagedTwice() throws {
+    var cluster = try Cluster(brokers: 1)
+    try cluster.create("orders", assignments: [[1]])
+    try restart(&cluster, 1, left: .nothing)
+    try tellDamage(&cluster, of: 1, foundIn: .zero, end: position(0, 100))
+    #expect(try state(cluster).leader == nil)
+  }
+
   @Test("nobody leads by itself when nothing is left anywhere")
   func nothingLeft() throws {
     var cluster = try threeReplicas()
@@ -252,6 +276,18 @@ struct DamageTests {
     #expect(try state(cluster).leader == nil)
   }
 
+  @Test("a damaged copy in another folder does not count against a replica whose folder is absent")
+  func damagedLeftover() throws {
+    var cluster = try Cluster(brokers: 1)
+    try cluster.create("orders", assignments: [[1]])
+    try cluster.pass(.seconds(5))
+    try restart(&cluster, 1, left: .nothing, folders: [Self.other])
+    try tellDamage(&cluster, of: 1, foundIn: .zero)
+    try cluster.pass(.seconds(5))
+    try cluster.start(broker: 1, incarnation: 3)
+    #expect(try state(cluster).leader == BrokerID(1))
+  }
+
   @Test("an unclean election gives up what was in an absent folder, if no other broker may have it")
   func absentForGood() throws {
     var cluster = try Cluster(brokers: 2)
@@ -294,13 +330,15 @@ struct DamageTests {
     #expect(try state(cluster).leaderEpoch == before.next.next)
   }
 
-  private func tellDamage(_ cluster: inout Cluster, of id: Int32, foundIn epoch: LeaderEpoch) throws {
+  private func tellDamage(
+    _ cluster: inout Cluster, of id: Int32, foundIn epoch: LeaderEpoch, end: OffsetAndEpoch = .nothing
+  ) throws {
     let broker = try #require(cluster.image.broker(BrokerID(id)))
     try cluster.ask(
       .brokerHeartbeat(
         BrokerHeartbeat(
           id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset,
-          damaged: [try cluster.place("orders", 0): FoundDamage(end: .nothing, leaderEpoch: epoch)])))
+          damaged: [try cluster.place("orders", 0): FoundDamage(end: end, leaderEpoch: epoch)])))
   }
 
   @Test("the last replica alive can be elected uncleanly although its disk is full")

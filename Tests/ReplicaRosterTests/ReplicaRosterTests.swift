@@ -137,6 +137,24 @@ struct ReplicaRosterTests {
       try host.assign(second, inSync: inSync) == (inSync ? ["serve 1", "misplaced"] : ["put aside 1", "open 2"]))
   }
 
+  @Test("the damage of a copy that is put aside does not stick to the new log")
+  func damagedLeftover() throws {
+    var host = Host(copiesIn: first)
+    host.damage = ReplicaDamage(rot.refusal("the copy"), leaderEpoch: .zero, registration: nil)
+    #expect(try host.assign(second, inSync: false) == ["put aside 1", "open 2"])
+    #expect(host.handle(.opened(place, .success(Log()))) == ["serve 2"])
+    #expect(try host.assign(second, inSync: false, epoch: 1) == ["update"])
+  }
+
+  @Test("a damaged copy is not reported while another one may be sound")
+  func damagedBesideUnopened() {
+    let damaged = FoundReplica<Log>(place: place, folder: first, outcome: .failure(rot))
+    let unopened = FoundReplica<Log>(
+      place: place, folder: second, outcome: .failure(.diskFull(operation: "", file: "")))
+    #expect(FoundReplica.damages(among: [damaged]).map(\.place) == [place])
+    #expect(FoundReplica.damages(among: [damaged, unopened]).isEmpty)
+  }
+
   @Test("nothing stands in for a missing log that others count on", arguments: [true, false])
   func missing(inSync: Bool) throws {
     var host = Host(copiesIn: first)

@@ -26,6 +26,10 @@ public struct FoundReplica<Log: ReplicaLog> {
 
   var reach: OffsetAndEpoch? { try? outcome.get().reach }
 
+  private var corruption: LogFailure? {
+    if case .failure(let failure) = outcome, failure.reason == .dataCorrupt { failure } else { nil }
+  }
+
   /// How far the logs reach, for replicas that may have lost their last records. Of several copies, the most complete
   /// one counts. One that can only be opened later counts as empty.
   public static func reaches(among found: some Sequence<FoundReplica>) -> [TopicPartition: OffsetAndEpoch] {
@@ -38,13 +42,12 @@ public struct FoundReplica<Log: ReplicaLog> {
     return Dictionary(reaches, uniquingKeysWith: max)
   }
 
-  /// The damage to report with the registration. With a sound copy in another folder, only the metadata can tell which
-  /// one counts.
+  /// The damage to report with the registration. If a copy in another folder may be sound, only the metadata can tell
+  /// which one counts.
   public static func damages(among found: [FoundReplica]) -> [(place: TopicPartition, damage: ReplicaDamage)] {
-    let sound = Set(found.lazy.filter { $0.reach != nil }.map(\.place))
+    let sound = Set(found.lazy.filter { $0.corruption == nil }.map(\.place))
     return found.compactMap { replica in
-      guard case .failure(let failure) = replica.outcome, failure.reason == .dataCorrupt, !sound.contains(replica.place)
-      else { return nil }
+      guard let failure = replica.corruption, !sound.contains(replica.place) else { return nil }
       let refusal = failure.refusal("partition \(replica.place)")
       return (replica.place, ReplicaDamage(refusal, leaderEpoch: .zero, registration: nil))
     }

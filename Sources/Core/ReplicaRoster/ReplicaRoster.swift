@@ -105,7 +105,6 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     guard let entry = entries[place] else { return add(assignment, disks) }
     if entry.stage == .failed, !assignment.belongs(in: entry.folder), !assignment.state.isInDoubt {
       // The replica's folder is absent, so it starts over in another one.
-      effects.append(.forgetDamage(place))
       return add(assignment, disks)
     }
     if canRecreate(place, disks) { return mend(place) }
@@ -128,7 +127,11 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     let used = choose(among: copies, assignment, disks)
     // A copy in another folder was replaced while that folder was missing.
     for copy in copies where copy.folder != used?.folder { effects.append(.setAside(place, folder: copy.folder)) }
-    guard let used else { return create(assignment, disks) }
+    guard let used else {
+      // It was that of another copy, and would have the new log emptied while its leader counts on it.
+      effects.append(.forgetDamage(place))
+      return create(assignment, disks)
+    }
     entries[place] = Entry(stage: .opening, folder: used.folder)
     opened(place, used.outcome, disks)
   }

@@ -62,8 +62,10 @@ extension Draft {
   ) {
     let circumstances = circumstances(place.topic, state)
     let next = state.after { next in
-      if let damage { next.lose(broker, damage) }
-      if let unsynced { next.lose(broker, unsynced, isOnlyUnsynced: true) }
+      if hasOwnCopy(broker, state) {
+        if let damage { next.lose(broker, damage) }
+        if let unsynced { next.lose(broker, unsynced, isOnlyUnsynced: true) }
+      }
       next.settleAll(in: circumstances)
       // A leader that has not heard of this would count on the replica for records beyond the end that is noted here.
       if unsynced != nil, next.leader != nil, next.members.contains(broker) {
@@ -76,7 +78,7 @@ extension Draft {
   /// Handles damage found by a running broker. Raises the leader epoch, so that no leader relies on the lost records,
   /// not even one that has just seen the replica in sync.
   private mutating func noteDamage(_ place: TopicPartition, on broker: BrokerID, _ damage: FoundDamage) {
-    guard let state = image.partition(place), state.hasReplica(on: broker),
+    guard let state = image.partition(place), hasOwnCopy(broker, state),
       state.members.contains(broker) || state.leaderEpoch <= damage.leaderEpoch
     else { return }
     let circumstances = circumstances(place.topic, state)
@@ -86,6 +88,11 @@ extension Draft {
         next.settleAll(in: circumstances)
         if next.leader != nil, !next.members.contains(broker) { next.leaderEpoch = state.leaderEpoch.next }
       }, at: place)
+  }
+
+  /// False if the broker has no replica, or has come without its folder. What it reports is then about a leftover.
+  private func hasOwnCopy(_ broker: BrokerID, _ state: PartitionState) -> Bool {
+    state.replicas.contains { $0.broker == broker && !isAbsent($0) }
   }
 
   /// Handles a broker's heartbeat: unfences the broker once it has caught up with the metadata, and starts an orderly

@@ -35,14 +35,12 @@ extension PartitionState {
 
   /// Records that the replica on `broker` has lost records and now reaches to `end`.
   mutating func lose(_ broker: BrokerID, _ end: OffsetAndEpoch, isOnlyUnsynced: Bool = false) {
-    guard members.contains(broker), !(isOnlyUnsynced && mustLeave(broker)) else { return }
-    // Every heartbeat reports it again, which must change nothing.
+    guard members.contains(broker) else { return }
     let replica = DamagedReplica(broker: broker, end: end, isOnlyUnsynced: isOnlyUnsynced)
-    if let index = damaged.firstIndex(where: { $0.broker == broker }) {
-      damaged[index] = replica
-    } else {
-      damaged.append(replica)
-    }
+    guard let index = damaged.firstIndex(where: { $0.broker == broker }) else { return damaged.append(replica) }
+    // Damage is not undone by a later report, and every heartbeat repeats it. A sound log may have caught up since.
+    let known = damaged[index]
+    damaged[index] = known.isOnlyUnsynced ? replica : DamagedReplica(broker: broker, end: min(known.end, end))
   }
 
   /// All in-sync and eligible replicas, in replica order.
@@ -76,7 +74,7 @@ extension PartitionState {
     leader = newLeader(circumstances)
   }
 
-  private func isDamaged(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker } }
+  func isDamaged(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker } }
 
   /// True if the replica must stop being a member before it is repaired.
   private func mustLeave(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker && !$0.isOnlyUnsynced } }
