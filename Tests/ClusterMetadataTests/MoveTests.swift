@@ -192,6 +192,31 @@ struct MoveTests {
     #expect(try move(&cluster, to: []).get().isr == ids(1, 2))
   }
 
+  @Test("a move is not ended if only one of its new replicas may still hold the records")
+  func newHolder() throws {
+    var cluster = try Cluster(brokers: 3, policy: quiet())
+    try cluster.create("orders", assignments: [[1]])
+    _ = try move(&cluster, to: ids(1, 2, 3)).get()
+    try join(&cluster, isr: ids(1, 2))
+    try cluster.pass(.seconds(5))
+    _ = try cluster.register(Cluster.registration(broker: 1, incarnation: 2, folders: [UUID128(high: 0xf1, low: 7)]))
+    try cluster.heartbeat(1)
+    #expect(try move(&cluster, to: []).refusal?.reason == .notEnoughReplicas)
+    try cluster.start(broker: 2, incarnation: 2)
+    #expect(try state(cluster).leader == BrokerID(2))
+  }
+
+  @Test("a move from a backup is not ended before the replicas are compared, as it may be complete")
+  func moveInDoubt() throws {
+    var cluster = try Cluster(brokers: 2, policy: quiet())
+    try cluster.create("orders", assignments: [[1]])
+    _ = try move(&cluster, to: ids(2)).get()
+    try cluster.ask(.recoverFromBackup(Timestamp(1_800_000_000_000)))
+    try cluster.start(broker: 1, incarnation: 2)
+    #expect(try move(&cluster, to: []).refusal?.reason == .notEnoughReplicas)
+    #expect(try state(cluster).hasReplica(on: BrokerID(2)))
+  }
+
   @Test("only so many partitions move at a time; the next begins when one is done")
   func throttled() throws {
     var policy = quiet()

@@ -242,6 +242,12 @@ extension PartitionState {
     to wanted: [BrokerID], in circumstances: Circumstances, _ name: String
   ) throws(Refusal) -> PartitionState {
     let dropped = adding.filter { !wanted.contains($0) }
+    guard !isInDoubt || dropped.isEmpty else {
+      throw Refusal(
+        .notEnoughReplicas,
+        "the move of \(name) cannot be cancelled before a leader is elected: it may have ended since the backup",
+        field: "replicas")
+    }
     let kept = replicas.filter { !dropped.contains($0.broker) }
     let isNew = !wanted.isEmpty && wanted != kept.map(\.broker)
     let next = after { state in
@@ -256,11 +262,13 @@ extension PartitionState {
     func isEnough(_ left: [BrokerID], of before: [BrokerID]) -> Bool {
       left == before || left.count >= max(1, min(before.count, circumstances.insyncReplicasMin))
     }
-    guard isEnough(next.isr, of: isr), isEnough(next.members, of: members) else {
+    let complete = next.members.filter { circumstances.availability($0) != .fenced && !isDamaged($0) }
+    guard isEnough(next.isr, of: isr), isEnough(next.members, of: members), next.members == members || !complete.isEmpty
+    else {
       throw Refusal(
         .notEnoughReplicas,
-        "the move of \(name) cannot be cancelled: without \(dropped) too few brokers hold all its records: "
-          + "\(next.members)",
+        "the move of \(name) cannot be cancelled: without \(dropped) too few live brokers hold all its records: "
+          + "\(complete)",
         field: "replicas")
     }
     return next
