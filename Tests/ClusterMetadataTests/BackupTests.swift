@@ -14,11 +14,15 @@ struct BackupTests {
   }
 
   /// The leader after the logs of these brokers have been compared, whose lengths are their numbers.
-  private func leader(_ cluster: inout Cluster, comparing brokers: Int32...) throws -> BrokerID? {
+  private func leader(_ cluster: inout Cluster, comparing brokers: Int32..., isDamaged: Bool = false) throws
+    -> BrokerID?
+  {
     let place = try cluster.place("orders", 0)
     let ends = brokers.map { (BrokerID($0), OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(Int64($0)))) }
     let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
-    let kind = ElectLeaders.Kind.comparing([place: Dictionary(uniqueKeysWithValues: ends).mapValues { .init(end: $0) }])
+    let kind = ElectLeaders.Kind.comparing([
+      place: Dictionary(uniqueKeysWithValues: ends).mapValues { .init(end: $0, isDamaged: isDamaged) }
+    ])
     try cluster.ask(.electLeaders(ElectLeaders(partitions: [target], kind: kind)))
     return cluster.image.partition(place)?.leader
   }
@@ -31,6 +35,7 @@ struct BackupTests {
     try cluster.pass(.seconds(30), alive: [1])
     #expect(try leader(&cluster, comparing: 1, 2) == nil)
     try cluster.heartbeat(2)
+    #expect(try leader(&cluster, comparing: 1, 2, isDamaged: true) == nil)
     #expect(try leader(&cluster, comparing: 1, 2) == BrokerID(2))
     #expect(try cluster.partitions("orders").map(\.members) == [[BrokerID(2)]])
   }

@@ -13,8 +13,9 @@ import grpc
 import pytest
 
 from Harness import kafka, stubs
+from Harness.admin import command, partition
 from Harness.cluster import Cluster, suspend, until
-from Harness.records import Numbered
+from Harness.records import Numbered, read_records
 from Harness.stubs import broker, types
 
 TOPIC = "rotting"
@@ -184,6 +185,19 @@ def test_rot_in_every_replica_at_different_places(cluster, name, holders):
     until("a write", lambda: wrote(cluster, broker.ProduceRequest(topic=name, records=[types.Record(value=b"more")])))
 
 
+def test_an_unclean_election_counts_a_replica_with_a_rotten_batch(tmp_path, name):
+    with Cluster(tmp_path, "--brokers", "2", "--no-restart") as cluster:
+        spoil_second_of_three(cluster, name, 50_000, on=(1, 2))
+        os.kill(cluster.pid("broker-2"), signal.SIGKILL)
+        until("one replica in sync", lambda: list(partition(cluster, name).in_sync_replicas) == [1])
+        cluster.run("partitions", "verify", name)
+        until("no leader", lambda: not partition(cluster, name).HasField("leader_id"))
+        elect = ("partitions", "elect", "--unclean", name)
+        until("a candidate", lambda: b"broker 1 would lead with its log up to offset 3" in cluster.run(*elect).stdout)
+        assert "broker 1 leads" in command(cluster, *elect, "--accept-loss")
+        assert [record.offset for record in until("its last record", lambda: read_records(cluster, name, 2))] == [2]
+
+
 @pytest.fixture(scope="module")
 def alone(tmp_path_factory):
     """One broker, whose scrub comes too late."""
@@ -194,13 +208,13 @@ def alone(tmp_path_factory):
 PLACES = pytest.mark.parametrize("place", [7, 15, 40, 50_000], ids=["offset", "leader epoch", "header", "value"])
 
 
-def spoil_second_of_three(cluster, name, place):
-    """Creates a topic of three batches, flips a bit in the second one, and returns a batch."""
-    topic = uuid.UUID(bytes=cluster.create_topic(name).topic_id)
+def spoil_second_of_three(cluster, name, place, on=(1,)):
+    """Creates a topic of three batches, flips a bit in broker 1's second one, and returns a batch."""
+    topic = uuid.UUID(bytes=cluster.create_topic(name, on=on).topic_id)
     batch = kafka.encode([kafka.Record(bytes(100_000))])
     for _ in range(3):
         cluster.broker().Produce(broker.ProduceRequest(topic=name, partition=0, batches=batch), timeout=20)
-    (file,) = Path(cluster.data).rglob(f"{topic}-0/*.log")
+    (file,) = Path(cluster.data, "broker-1").rglob(f"{topic}-0/*.log")
     with open(file, "r+b") as log:
         os.pwrite(log.fileno(), bytes([os.pread(log.fileno(), 1, len(batch) + place)[0] ^ 2]), len(batch) + place)
     return batch

@@ -22,7 +22,7 @@ public struct ElectLeaders: Hashable, Sendable {
     case preferred
     /// For a partition without a leader: any live replica whose log end is known. Acknowledged records may be lost.
     case unclean([TopicPartition: [BrokerID: Candidate]])
-    /// The same for partitions in doubt, but only if all their replicas can be compared.
+    /// The same for partitions in doubt, but only if all their replicas can be compared and none is damaged.
     case comparing([TopicPartition: [BrokerID: Candidate]])
   }
 
@@ -30,11 +30,13 @@ public struct ElectLeaders: Hashable, Sendable {
   public struct Candidate: Hashable, Sendable {
     let end: OffsetAndEpoch
     let folder: UUID128?
+    let isDamaged: Bool
 
-    /// Describes a log that reaches to `end`, in this disk folder if that is known.
-    public init(end: OffsetAndEpoch, folder: UUID128? = nil) {
+    /// Describes a log that reaches to `end`, in this disk folder if that is known. A damaged one has bad batches.
+    public init(end: OffsetAndEpoch, folder: UUID128? = nil, isDamaged: Bool = false) {
       self.end = end
       self.folder = folder
+      self.isDamaged = isDamaged
     }
   }
 

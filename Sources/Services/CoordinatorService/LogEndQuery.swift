@@ -79,13 +79,14 @@ struct LogEndQuery: Sendable {
       for log in answer.logs {
         guard let topic = UUID128(bytes: log.topicID) else { continue }
         let place = TopicPartition(topic: topic, partition: PartitionIndex(log.partition))
-        switch log.error.map({ Refusal(detail: $0).reason }) {
+        // Passing over a replica for one bad batch would lose all that only it has.
+        switch log.partlyReadable ? nil : log.error.map({ Refusal(detail: $0).reason }) {
         // A broker that still takes itself for the leader may go on writing.
         case nil where log.leader, .diskFull, .resourceExhausted: found.unknown.append(place)
         case nil:
           found.ends[place] = Candidate(
             end: MetadataCodec.position(lastEpoch: log.lastEpoch, endOffset: log.logEndOffset),
-            folder: UUID128(bytes: log.folderID))
+            folder: UUID128(bytes: log.folderID), isDamaged: log.partlyReadable)
         default: break
         }
       }

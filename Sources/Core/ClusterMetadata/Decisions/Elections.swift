@@ -19,7 +19,8 @@ extension Draft {
           let candidates = all[place] ?? [:]
           let (state, ends) = (state.relocated(to: candidates), candidates.mapValues(\.end))
           // A replica that is left out may be the only one with the latest records.
-          if case .comparing = request.kind, !state.isInDoubt || living(state, ends).count < state.replicas.count {
+          let soundCount = living(state, ends).count { candidates[$0]?.isDamaged == false }
+          if case .comparing = request.kind, !state.isInDoubt || soundCount < state.replicas.count {
             throw Refusal(.leaderNotAvailable, "\(name(place)) is not in doubt, or waits for some of its brokers")
           }
           return try electUncleanLeader(target, state, ends, validateOnly: request.validateOnly)
@@ -103,7 +104,7 @@ extension Draft {
 
   /// True if the broker is in sync, undamaged, and available to lead the partition.
   func canLead(_ id: BrokerID, _ state: PartitionState) -> Bool {
-    !state.isInDoubt && state.isr.contains(id) && !state.damaged.contains { $0.broker == id }
+    !state.isInDoubt && state.isr.contains(id) && !state.isDamaged(id)
       && image.broker(id)?.isWilling(state.folder(on: id)) ?? false
   }
 

@@ -189,8 +189,7 @@ extension NewswireV1 {
     public var baseOffset: Int64 = 0
     /// The number of records.
     public var recordCount: Int32 = 0
-    /// The indexes in the request's `records`, from 0, of the records in this partition, in the order of their offsets.
-    /// Empty: all.
+    /// The indexes in the request's `records`, from 0, of this partition's records, ordered by offset. Empty: all.
     public var recordIndexes: [Int32] = []
     /// The leader epoch under which they were written.
     public var leaderEpoch: Int32 = 0
@@ -960,12 +959,14 @@ extension NewswireV1 {
     public var lastEpoch: Int32 = 0
     /// The checksum, if requested.
     public var checksum: NewswireV1.LogChecksum? = nil
-    /// Set if the replica cannot be used, such as DISK_FAILED or DATA_CORRUPT. Its offsets are then unknown.
+    /// Set if the replica is faulty, such as DISK_FAILED or DATA_CORRUPT. Offsets are unknown unless `partly_readable`.
     public var error: NewswireV1.ErrorDetail? = nil
     /// The state of its compaction by key; absent if the topic is not compacted.
     public var compaction: NewswireV1.LogCompaction? = nil
     /// The state of its scrub; absent if it has not been scrubbed since the broker started.
     public var scrub: NewswireV1.LogScrub? = nil
+    /// True if `error` is damage to some of its records, and the others can still be served.
+    public var partlyReadable: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -989,7 +990,8 @@ extension NewswireV1 {
       checksum: NewswireV1.LogChecksum? = nil,
       error: NewswireV1.ErrorDetail? = nil,
       compaction: NewswireV1.LogCompaction? = nil,
-      scrub: NewswireV1.LogScrub? = nil
+      scrub: NewswireV1.LogScrub? = nil,
+      partlyReadable: Bool = false
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -1009,6 +1011,7 @@ extension NewswireV1 {
       self.error = error
       self.compaction = compaction
       self.scrub = scrub
+      self.partlyReadable = partlyReadable
     }
   }
 
@@ -1123,8 +1126,7 @@ extension NewswireV1 {
     /// Errors: as for Consume, always as `error` of the partition.
     public static let fetch = Method<NewswireV1.FetchRequest, NewswireV1.FetchResponse>(
       path: "/newswire.v1.Broker/Fetch", kind: .unary)
-    /// Looks up offsets: the earliest, the latest, or the first at or after a timestamp. Errors are returned as `error` of
-    /// the partition.
+    /// Looks up offsets: the earliest, the latest, or the first at or after a timestamp. Each partition has its `error`.
     public static let listOffsets = Method<NewswireV1.ListOffsetsRequest, NewswireV1.ListOffsetsResponse>(
       path: "/newswire.v1.Broker/ListOffsets", kind: .unary)
     /// Allocates a producer id, which makes it safe to retry a produce without writing duplicates.
@@ -2054,6 +2056,7 @@ extension NewswireV1.LogDescription: WireMessage {
     self.error = wire.pointee.error.map { .init(wire: $0) }
     self.compaction = wire.pointee.compaction.map { .init(wire: $0) }
     self.scrub = wire.pointee.scrub.map { .init(wire: $0) }
+    self.partlyReadable = wire.pointee.partly_readable != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__LogDescription>, in arena: Arena) {
@@ -2076,6 +2079,7 @@ extension NewswireV1.LogDescription: WireMessage {
     if let message = self.error { wire.pointee.error = arena.message(message) }
     if let message = self.compaction { wire.pointee.compaction = arena.message(message) }
     if let message = self.scrub { wire.pointee.scrub = arena.message(message) }
+    wire.pointee.partly_readable = self.partlyReadable ? 1 : 0
   }
 }
 

@@ -84,7 +84,7 @@ extension LocalPartition {
       syncedOffset: log.syncedEndOffset.rawValue, segmentCount: Int32(log.segmentsCount),
       segments: includesSegments ? log.segments.map(NewswireV1.SegmentDescription.init) : [],
       lastEpoch: log.epochs.latest?.rawValue ?? -1, error: problem.map { NewswireV1.ErrorDetail($0) },
-      compaction: compaction, scrub: scrub.map { NewswireV1.LogScrub($0) })
+      compaction: compaction, scrub: scrub.map { NewswireV1.LogScrub($0) }, partlyReadable: isPartlyReadable)
   }
 
   private var compaction: NewswireV1.LogCompaction? {

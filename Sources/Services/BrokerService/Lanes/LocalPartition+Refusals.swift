@@ -45,4 +45,10 @@ extension LocalPartition {
     guard case .failed(let failure) = log.state else { return nil }
     return failure.refusal(state.name)
   }
+
+  /// True if the replica is damaged, but could lead with its other records.
+  var isPartlyReadable: Bool {
+    lane.health.damage(of: place) != nil && lane.health.failure(of: folder) == nil && log.state.isUsable
+      && state.knownEpoch != nil
+  }
 }

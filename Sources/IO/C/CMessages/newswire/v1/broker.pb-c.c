@@ -3663,7 +3663,7 @@ const ProtobufCMessageDescriptor newswire__v1__log_folder__descriptor =
   (ProtobufCMessageInit) newswire__v1__log_folder__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__log_description__field_descriptors[18] =
+static const ProtobufCFieldDescriptor newswire__v1__log_description__field_descriptors[19] =
 {
   {
     "topic",
@@ -3881,6 +3881,18 @@ static const ProtobufCFieldDescriptor newswire__v1__log_description__field_descr
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "partly_readable",
+    19,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__LogDescription, partly_readable),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__log_description__field_indices_by_name[] = {
   14,   /* field[14] = checksum */
@@ -3894,6 +3906,7 @@ static const unsigned newswire__v1__log_description__field_indices_by_name[] = {
   8,   /* field[8] = log_end_offset */
   7,   /* field[7] = log_start_offset */
   2,   /* field[2] = partition */
+  18,   /* field[18] = partly_readable */
   17,   /* field[17] = scrub */
   11,   /* field[11] = segment_count */
   12,   /* field[12] = segments */
@@ -3905,7 +3918,7 @@ static const unsigned newswire__v1__log_description__field_indices_by_name[] = {
 static const ProtobufCIntRange newswire__v1__log_description__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 18 }
+  { 0, 19 }
 };
 const ProtobufCMessageDescriptor newswire__v1__log_description__descriptor =
 {
@@ -3915,7 +3928,7 @@ const ProtobufCMessageDescriptor newswire__v1__log_description__descriptor =
   "Newswire__V1__LogDescription",
   "newswire.v1",
   sizeof(Newswire__V1__LogDescription),
-  18,
+  19,
   newswire__v1__log_description__field_descriptors,
   newswire__v1__log_description__field_indices_by_name,
   1,  newswire__v1__log_description__number_ranges,

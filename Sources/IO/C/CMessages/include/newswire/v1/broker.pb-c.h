@@ -554,10 +554,11 @@ struct  Newswire__V1__LogDescription
   Newswire__V1__ErrorDetail *error;
   Newswire__V1__LogCompaction *compaction;
   Newswire__V1__LogScrub *scrub;
+  protobuf_c_boolean partly_readable;
 };
 #define NEWSWIRE__V1__LOG_DESCRIPTION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__log_description__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, {0,NULL}, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, NULL, NULL, NULL, NULL }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, {0,NULL}, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, NULL, NULL, NULL, NULL, 0 }
 
 
 struct  Newswire__V1__LogChecksum
