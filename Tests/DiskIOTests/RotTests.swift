@@ -162,6 +162,25 @@ struct RotTests {
     _ = try await other.append([batch()])
   }
 
+  @Test(
+    "a segment that has lost its end is damaged, and not filled up with zeros",
+    arguments: [(nil, true), (10, true), (10, false)] as [(Int?, Bool)])
+  func shortened(leftBytes: Int?, isReopened: Bool) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let first = try await bench.open(folder)
+    _ = try await first.append([batch()])
+    if isReopened { try await first.close() }
+    let log = isReopened ? try await bench.open(folder) : first
+    let path = bench.file("00000000000000000000.log")
+    try #require((leftBytes.map { truncate(path, off_t($0)) } ?? unlink(path)) == 0)
+    try await Task.sleep(for: LinkWatch.interval)
+    let failure = await #expect(throws: LogFailure.self) { _ = try await log.append([batch()]) }
+    #expect(failure?.reason == .dataCorrupt)
+    #expect(try SystemCalls.size(path) == leftBytes)
+  }
+
   @Test("verified batches stay as they are while readers hold them, and only a few readers hold memory")
   func heldByReaders() async throws {
     let bench = try Workbench()

@@ -293,10 +293,7 @@ final class LogWriter: @unchecked Sendable {
     var written = 0
     do throws(LogFailure) {
       let file = try records(of: run.start.segment)
-      if link.isBroken(file) {
-        throw .damaged(
-          file: LogFile.records(run.start.segment).name, position: 0, finding: "it has been removed or replaced")
-      }
+      if link.isBroken(file, bytesMin: run.start.position) { throw Self.tamperedWith(.records(run.start.segment)) }
       unsynced = (run.start.segment, file)
       recent?.append(run.piece(of: files.partition, in: file))
       try run.write(to: file, past: directIOBuffer, of: files) { written += $0 }
@@ -452,11 +449,18 @@ final class LogWriter: @unchecked Sendable {
 
   private func truncate(_ file: LogFile, _ size: Int) throws(LogFailure) -> FileReference {
     let path = files.path(file)
-    let reference = try SystemCalls.size(path) == nil ? files.create(file) : files.open(file)
+    let found = try SystemCalls.size(path)
+    // Zeros in place of its records would pass for an unfinished write after a crash, with all that follows them.
+    if case .records = file, found ?? 0 < size { throw Self.tamperedWith(file) }
+    let reference = try found == nil ? files.create(file) : files.open(file)
     try reference.withDescriptor { (descriptor) throws(LogFailure) in
       try SystemCalls.cut(descriptor, to: size, file: path)
     }
     return reference
+  }
+
+  private static func tamperedWith(_ file: LogFile) -> LogFailure {
+    .damaged(file: file.name, position: 0, finding: "it has been removed, replaced or shortened")
   }
 
   private func remove(_ segments: [SegmentID]) throws(LogFailure) {
