@@ -85,6 +85,13 @@ struct HTTP2AbuseTests {
     #expect(goAway(server(), rounds, interval: 100_000_000).isEmpty)
   }
 
+  @Test("bears the timeouts that have piled up during a pause, but no more", arguments: [(1, true), (0.1, false)])
+  func timeoutsInPause(seconds: Double, isBorne: Bool) {
+    let server = server()
+    server.session.readingResumed(after: .seconds(seconds))
+    #expect(goAway(server, (0..<3000).map(RawFrame.requestAndReset)).isEmpty == isBorne)
+  }
+
   @Test("bears resets at a rate that callers have")
   func slowResets() {
     let frames = (0..<3000).map(RawFrame.requestAndReset)

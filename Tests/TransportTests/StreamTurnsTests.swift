@@ -101,6 +101,21 @@ struct StreamTurnsTests {
     }
   }
 
+  @Test("do not keep their connection's turn by leaving one unfinished")
+  func unfinished() async {
+    await #expect(processExitsWith: .success) {
+      let pair = Self.connect()
+      _ = try Self.stall(1, on: pair)
+      pair.server.session.beginTurn()
+      let hasTurn = try (0..<2).map { _ in
+        try pair.open().stream.send(Self.large)
+        pair.pump()
+        return pair.server.session.flow.hasTurn
+      }
+      #expect(hasTurn == [true, false])
+    }
+  }
+
   @Test("take little memory for what was sent before their client heard of turns")
   func early() async {
     await #expect(processExitsWith: .success) {

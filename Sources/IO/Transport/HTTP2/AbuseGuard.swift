@@ -22,6 +22,8 @@ struct AbuseLimits: Sendable {
 struct AbuseGuard {
   /// A call that is cancelled after this long does not count as a reset. The limit of streams bounds their rate.
   static let fairWait = Duration.milliseconds(100)
+  /// For how much time without reading a peer can save up resets.
+  private static let backlogMax = Duration.seconds(10)
 
   /// The kinds of frames that are limited.
   enum Kind: Int, CaseIterable {
@@ -42,12 +44,21 @@ struct AbuseGuard {
   /// Fills a bucket again.
   mutating func refill(_ kind: Kind) { tokens[kind.rawValue] = rates[kind.rawValue].burst }
 
+  /// Allows the resets that a fair peer may have sent while it was not read. Its calls' waits cannot be seen afterwards,
+  /// because their first and last frames are read together.
+  mutating func allowResets(ofPause pause: Duration, streamsMax: Int) {
+    let index = Kind.reset.rawValue
+    func fairCount(in time: Duration) -> Double { Double(streamsMax) * (time / Self.fairWait) }
+    tokens[index] = min(tokens[index] + fairCount(in: pause), rates[index].burst + fairCount(in: Self.backlogMax))
+  }
+
   /// Counts a frame. Returns false if it exceeds the limit.
   mutating func allows(_ kind: Kind, at now: Instant) -> Bool {
     let index = kind.rawValue
     let seconds = Double(max(0, now.rawValue - last[index].rawValue)) / 1e9
     last[index] = now
-    tokens[index] = min(rates[index].burst, tokens[index] + seconds * rates[index].perSecond) - 1
+    let refilled = min(rates[index].burst, tokens[index] + seconds * rates[index].perSecond)
+    tokens[index] = max(tokens[index], refilled) - 1
     return tokens[index] >= 0
   }
 }

@@ -66,6 +66,8 @@ final class HTTP2Connection {
   private(set) var isDraining = false
   /// Server: how long its turns with large requests have taken.
   var turnHistory = TurnHistory()
+  /// Server: its place among paused connections, if its last pause has run out before its turn came (`ReadPauses`).
+  var keptRank: Instant?
   /// The HTTP/2 session.
   private(set) var session: HTTP2Session!
   private var connection: TLSConnection!
@@ -151,9 +153,10 @@ final class HTTP2Connection {
     return true
   }
 
-  /// Ends a pause, and allows no other for some time.
-  func resumeReading(forAtLeast time: Duration) {
+  /// Ends a pause that has lasted for `pause`, and allows no other for some time.
+  func resumeReading(after pause: Duration, forAtLeast time: Duration) {
     pausesFrom = loop.now + time
+    session.readingResumed(after: pause)
     connection.startReading()
   }
 
@@ -184,6 +187,7 @@ final class HTTP2Connection {
         return
       }
       if session.flow.checkProgress(isReading: !isPaused) { session.ping(Self.progressPing) }
+      // If that has ended the turns, the windows are widened with the next output.
       session.needsFlush()
     }
   }
@@ -212,7 +216,7 @@ extension HTTP2Connection: TLSConnectionDelegate {
       ping()
     }
     guard session.receive(bytes, at: lastReceived) else { return false }
-    if session.role == .server, session.bytesOfLargeMessage > 0 { owner?.largeRequestIsArriving(on: self) }
+    if session.flow.isPeerClient, session.bytesOfLargeMessage > 0 { owner?.largeRequestIsArriving(on: self) }
     if progressTimer == nil, session.flow.hasWaitingStreams { watchProgress() }
     return true
   }

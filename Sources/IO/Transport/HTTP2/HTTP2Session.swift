@@ -28,8 +28,6 @@ final class HTTP2Session {
   let smallMessages: SmallMessageMemory
   let flow: InboundFlow
   private(set) var limits: HTTP2Limits
-  /// True if the peer is a node of the cluster.
-  private var isPeerTrusted = false
   /// The delegate, which transfers the data; nil after `close`.
   private(set) var delegate: (any HTTP2SessionDelegate)?
   /// The number of open streams.
@@ -254,7 +252,6 @@ final class HTTP2Session {
   /// Raises the limits for a peer that is a node of the cluster. It acts for many callers, and therefore opens and
   /// resets many streams.
   func trustPeer() {
-    isPeerTrusted = true
     limits.streamsMax = Self.streamsOfNodesMax
     flow.trustPeer(with: limits)
     submitSettings()
@@ -265,6 +262,9 @@ final class HTTP2Session {
     nghttp2_submit_settings(nghttp2, UInt8(NGHTTP2_FLAG_NONE.rawValue), &settings, settings.count)
     flow.announceConnectionWindow()
   }
+
+  /// The peer has not been read for so long.
+  func readingResumed(after pause: Duration) { guardian.allowResets(ofPause: pause, streamsMax: limits.streamsMax) }
 
   /// Lets the connection receive its next large request (`ConnectionTurns`).
   func beginTurn() { flow.beginTurn(receiving: stream(incomingData.id)) }
@@ -425,7 +425,9 @@ extension HTTP2Session {
       count(.reset, "resets of streams")
     case NGHTTP2_PING.rawValue: pingReceived(frame)
     case NGHTTP2_SETTINGS.rawValue:
-      guard header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 else { return flow.settingsAcknowledged(all) }
+      guard header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) == 0 else {
+        return flow.settingsAcknowledged(openStreamObjects)
+      }
       count(.settings, "SETTINGS frames")
       delegate?.settingsReceived()
     case NGHTTP2_PRIORITY.rawValue: count(.empty, "PRIORITY frames")
@@ -454,7 +456,7 @@ extension HTTP2Session {
       }
       let isEnd = header.flags & UInt8(NGHTTP2_FLAG_END_STREAM.rawValue) != 0
       guard isEnd, let stream = stream(header.stream_id), !stream.isRemoteEnded else { return }
-      stream.answerSent()
+      stream.isAnswerSent = true
       answered.append(Answered(stream: stream, generation: stream.generation))
     }
   }
@@ -526,7 +528,7 @@ extension HTTP2Session {
   }
 
   private func count(_ kind: AbuseGuard.Kind, _ what: String) {
-    guard role == .server, !isPeerTrusted, !guardian.allows(kind, at: now) else { return }
+    guard flow.isPeerClient, !guardian.allows(kind, at: now) else { return }
     terminate(.enhanceYourCalm, "too many \(what)")
   }
 }

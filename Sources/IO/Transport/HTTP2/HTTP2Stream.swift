@@ -44,7 +44,8 @@ final class HTTP2Stream {
   private var discarded = 0
   private var waiting = WaitingMessages()
   private var isDelivering = false
-  private var endHasCome = false
+  /// True if the peer has ended its side.
+  private(set) var isRemoteEnded = false
   private var endIsTold = false
   private var uncredited = 0
   /// The size of all DATA frames' content so far.
@@ -63,7 +64,8 @@ final class HTTP2Stream {
   // Sending.
   private var outbound = OutboundQueue()
   private var ending = Ending.open
-  private var hasSubmittedHeaders = false
+  /// True if headers have been sent or queued.
+  private(set) var hasSentHeaders = false
   /// Client: true once the request's headers have been sent.
   var isRequestSent = false
   private var isDeferred = false
@@ -72,8 +74,8 @@ final class HTTP2Stream {
   private var hasMoved = false
   /// True once a part of a message has been sent.
   private(set) var hasSentData = false
-  /// Server: true once the last frame of the response has been sent.
-  private(set) var isAnswerSent = false
+  /// Server: true once the last frame of the response has been sent. The peer may go on sending for a while.
+  var isAnswerSent = false
 
   init(session: HTTP2Session) {
     self.session = session
@@ -86,8 +88,6 @@ final class HTTP2Stream {
   var queuedBytes: Int { outbound.count }
   /// How many of them count towards the memory for queued messages.
   var chargedBytes: Int { outbound.chargedBytes }
-  /// True if the peer has ended its side.
-  var isRemoteEnded: Bool { endHasCome }
   /// How much of the first message is still expected; 0 until its size is known.
   var missingBytesOfFirstMessage: Int { hasReceivedMessage || isDiscarding ? 0 : assembler.missingBytes }
   var bytesOfLargeMessage: Int { assembler.bytesOfLargeMessage }
@@ -105,8 +105,6 @@ final class HTTP2Stream {
   var headerListBytesMax: Int { session?.limits.headerListBytesMax ?? 0 }
   /// The maximum size of a received message.
   var messageBytesMax: Int { session?.limits.messageBytesMax ?? 0 }
-  /// True if headers have been sent or queued.
-  var hasSentHeaders: Bool { hasSubmittedHeaders }
 
   // MARK: Sending
 
@@ -159,8 +157,8 @@ final class HTTP2Stream {
   }
 
   private func submitAnswer(_ fields: UnsafeMutablePointer<nghttp2_nv>, _ count: Int, hasBody: Bool) {
-    guard isOpen, let session, !hasSubmittedHeaders else { return }
-    hasSubmittedHeaders = true
+    guard isOpen, let session, !hasSentHeaders else { return }
+    hasSentHeaders = true
     if !hasBody { ending = .plain }
     session.submitAnswer(self, fields, count, hasBody: hasBody)
   }
@@ -222,10 +220,6 @@ final class HTTP2Stream {
     return true
   }
 
-  /// Server: the last frame of the response has been sent. The peer may continue to send for a while; see
-  /// `dataReceived`.
-  func answerSent() { isAnswerSent = true }
-
   // MARK: Receiving
 
   /// Pauses receiving until `resumeReceiving`. Flow control then makes the peer pause too.
@@ -268,14 +262,14 @@ final class HTTP2Stream {
     hasSentData = false
     isAnswerSent = false
     isDelivering = false
-    endHasCome = false
+    isRemoteEnded = false
     endIsTold = false
     (isPaused, isHeld, usesMemoryBudget) = (false, false, true)
     (uncredited, receivedBytes) = (0, 0)
     (hasReceivedMessage, wantsWideWindow) = (false, false)
     outbound.removeAll()
     ending = .open
-    hasSubmittedHeaders = false
+    hasSentHeaders = false
     isRequestSent = false
     isDeferred = false
     wasFull = false
@@ -370,8 +364,8 @@ final class HTTP2Stream {
   }
 
   func endReceived() {
-    guard !endHasCome else { return }
-    endHasCome = true
+    guard !isRemoteEnded else { return }
+    isRemoteEnded = true
     guard !isDiscarding else { return }
     if !assembler.isAtBoundary {
       isDiscarding = true
@@ -439,14 +433,14 @@ final class HTTP2Stream {
     }
     isDelivering = false
     guard !isDiscarding else { return }
-    if waiting.isEmpty, endHasCome, isWanted { tellEnd() }
+    if waiting.isEmpty, isRemoteEnded, isWanted { tellEnd() }
     if generation == current { credit() }
   }
 
   /// Delivers the messages held back, because the stream is over and nobody could ask for them later.
   private func deliverAllWaiting() {
     while let next = waiting.popFirst() { handler?.messageReceived(next.message, isCompressed: next.isCompressed) }
-    if endHasCome { tellEnd() }
+    if isRemoteEnded { tellEnd() }
   }
 
   /// Returns flow-control credit for processed data, in steps large enough to be worth a frame.

@@ -4,14 +4,16 @@ import CNghttp2
 final class InboundFlow {
   /// True from `beginTurn` until a `largeMessageEnded`.
   private(set) var hasTurn = false
+  /// False for servers and the cluster's nodes, which take no turns and have no limits of rate.
+  private(set) var isPeerClient: Bool
 
   /// Owned by the session.
   private let nghttp2: OpaquePointer
   private let wideBytes: Int
   private var window: ConnectionWindow
   private var turns = StreamTurns()
-  /// Servers and the cluster's nodes take no turns.
-  private var isPeerClient: Bool
+  /// For how many more messages the connection's turn may go on; nil until its first one has ended.
+  private var interleavedCount: Int?
 
   init(_ nghttp2: OpaquePointer, role: HTTP2Role, limits: HTTP2Limits) {
     self.nghttp2 = nghttp2
@@ -74,12 +76,12 @@ final class InboundFlow {
   /// Returns true if `initialBytes` has changed.
   func widenIfCalm() -> Bool { turns.widenIfCalm() }
 
-  /// The new size applies to the open ones of `streams` too, so some of them cannot send any more.
+  /// The new size applies to the open `streams` too, so some of them cannot send any more.
   func settingsAcknowledged(_ streams: [HTTP2Stream]) {
     let windowBytes = nghttp2_session_get_local_settings(nghttp2, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE)
     guard turns.phase == .narrowing, windowBytes == StreamTurns.narrowBytes else { return }
     turns.narrowed()
-    for stream in streams.filter(\.isOpen).sorted(by: { $0.id < $1.id }) { dataReceived(on: stream) }
+    for stream in streams.sorted(by: { $0.id < $1.id }) { dataReceived(on: stream) }
   }
 
   func dataReceived(on stream: HTTP2Stream) {
@@ -110,6 +112,12 @@ final class InboundFlow {
   }
 
   /// A large message is complete, or has been given up. The turn goes on for those that were interleaved with it: they
-  /// would hold their memory for as long as the connection waits for its next one.
-  func largeMessageEnded(among streams: [HTTP2Stream]) { if hasTurn { hasTurn = StreamTurns.areUnderWay(streams) } }
+  /// would hold their memory for as long as the connection waits for its next one. Later ones do not prolong it, or a
+  /// connection that always has two under way would never wait.
+  func largeMessageEnded(among streams: [HTTP2Stream]) {
+    guard hasTurn else { return }
+    let left = interleavedCount.map { $0 - 1 } ?? streams.count { $0.arrivedBytesOfMessage > 0 }
+    hasTurn = left > 0 && StreamTurns.areUnderWay(streams)
+    interleavedCount = hasTurn ? left : nil
+  }
 }

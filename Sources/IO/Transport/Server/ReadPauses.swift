@@ -9,6 +9,8 @@ final class ReadPauses {
   private struct Pause {
     let connection: HTTP2Connection
     let since: Instant
+    /// When it has begun to wait, maybe in an earlier pause.
+    let rank: Instant
     /// It is needed while any of these is true.
     var reasons: [() -> Bool]
     var pingedAt: Instant
@@ -24,7 +26,7 @@ final class ReadPauses {
 
   private let loop: EventLoop
   private let pauseMax: Duration
-  /// In the order in which they are resumed.
+  /// By rank, which is the order in which they are resumed.
   private var pauses: [Pause] = []
   private var turns = ConnectionTurns()
   /// Nil while large requests may arrive.
@@ -41,9 +43,11 @@ final class ReadPauses {
   /// Stops reading from `connection` for as long as that `isNeeded`.
   func pause(_ connection: HTTP2Connection, while isNeeded: @escaping () -> Bool) {
     if connection.pauseReading() {
-      let pause = Pause(connection: connection, since: loop.now, reasons: [isNeeded], pingedAt: loop.now)
+      let waitsSince = connection.keptRank.take() ?? loop.now
       // What has been let in is finished before anything else takes memory.
-      pauses.insert(pause, at: connection.session.flow.hasTurn ? 0 : pauses.count)
+      let rank = connection.session.flow.hasTurn ? Instant(.min) : waitsSince
+      let pause = Pause(connection: connection, since: loop.now, rank: rank, reasons: [isNeeded], pingedAt: loop.now)
+      pauses.insert(pause, at: pauses.partitioningIndex { $0.rank > rank })
       startChecking()
     } else if connection.isPaused, let index = pauses.lastIndex(where: { $0.connection === connection }) {
       pauses[index].reasons.append(isNeeded)
@@ -97,7 +101,9 @@ final class ReadPauses {
       }
       let mustEnd = now - pause.since >= pauseMax || pause.connection.isDraining
       guard mustEnd || !isNeeded && mayResume(pause) else { return pause }
-      pause.connection.resumeReading(forAtLeast: pause.hasHelped ? .zero : Self.restAfterFailure)
+      if mustEnd, pause.hasHelped { pause.connection.keptRank = pause.rank }
+      pause.connection.resumeReading(
+        after: now - pause.since, forAtLeast: pause.hasHelped ? .zero : Self.restAfterFailure)
       return nil
     }
     if pauses.isEmpty, turns.isEmpty, reasonAgainstLarge == nil { timer.take()?.cancel() }

@@ -42,7 +42,7 @@ final class ServerConnection: HTTP2ConnectionOwner {
   }
 
   func largeRequestIsArriving(on connection: HTTP2Connection) {
-    if facts.pausable != nil { server.readPauses.largeRequestIsArriving(on: connection) }
+    server.readPauses.largeRequestIsArriving(on: connection)
   }
 
   func settingsChanged(_ connection: HTTP2Connection) {}
