@@ -72,4 +72,8 @@ struct HistoryTests {
 
   @Test("knows the records that come back when the winner of an unclean election could not save its start")
   func unsavedStart() { #expect(History(seed: 70_006_252, plan: HistoryPlan()).run().violation == nil) }
+
+  @Test(
+    "a copy of a compacted log that has forgotten its high watermark is not blamed for what an unclean election cuts")
+  func forgottenWatermark() { #expect(History(seed: 70_011_590, plan: HistoryPlan()).run().violation == nil) }
 }
