@@ -1,13 +1,12 @@
 """A client that is generated for Java. Its TLS and HTTP/2 share no code with ours, and it interleaves its calls' frames."""
 
-import os
-import subprocess
 from collections import Counter
 from pathlib import Path
 
 import pytest
 
 from Harness.cluster import ROOT, Cluster, peak_bytes, status_bytes
+from Harness.tools import run
 
 JARS = [
     *(f"grpc-{name}" for name in "api context core netty protobuf protobuf-lite stub".split()),
@@ -15,13 +14,6 @@ JARS = [
     *(f"netty-{name}" for name in "handler handler-proxy resolver transport".split()),
     *"geronimo-annotation-1.3-spec guava perfmark-api proto-google-common-protos protobuf".split(),
 ]
-
-
-def run(*words, **variables):
-    environment = {**os.environ, **variables}
-    ended = subprocess.run([*map(str, words)], env=environment, capture_output=True, text=True, timeout=180, check=False)
-    assert ended.returncode == 0, ended.stderr
-    return ended.stdout
 
 
 @pytest.fixture(scope="module")
@@ -47,7 +39,7 @@ def cluster(tmp_path):
 def client(cluster, class_path):
     """Runs Client.java, and returns the lines that it prints."""
     command = ["java", "-Xmx3g", "-cp", class_path, "Client", f"localhost:{cluster.port('broker')}"]
-    return lambda *words: run(*command, *words, **cluster.settings).splitlines()
+    return lambda *words: run(*command, *words, seconds=180, environment=cluster.settings).splitlines()
 
 
 def test_records_and_refusals_come_through(cluster, client):

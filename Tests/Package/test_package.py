@@ -7,17 +7,10 @@ import subprocess
 from pathlib import Path
 
 from Harness.cluster import ROOT, Cluster
+from Harness.tools import run
 
 HERE = Path(__file__).resolve().parent
 WORK = ROOT / ".build/package-check"
-
-
-def run(*command, cwd, seconds=600):
-    ended = subprocess.run(
-        command, cwd=cwd, capture_output=True, text=True, timeout=seconds, check=False, stdin=subprocess.DEVNULL
-    )
-    assert ended.returncode == 0, f"{' '.join(map(str, command))}:\n{ended.stdout[-3000:]}{ended.stderr[-3000:]}"
-    return ended.stdout
 
 
 def release():
