@@ -69,7 +69,9 @@ extension LocalPartition {
   /// Queues the log for compaction if it is due.
   func compactIfDue(by compactor: Compactor) {
     if log.hasDeferredRetention { applyRetention() }
-    if mayRemoveRecords { log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark) }
+    // One thread compacts the logs of all disks.
+    guard mayRemoveRecords, !isDiskHanging else { return }
+    log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark)
   }
 
   /// False while this broker may have missed a change that extends the topic's retention. What it removed would be lost
