@@ -13,7 +13,7 @@ import grpc
 import pytest
 
 from Harness import kafka, stubs
-from Harness.admin import command, partition
+from Harness.admin import command, is_settled, partition
 from Harness.cluster import Cluster, suspend, until
 from Harness.records import Numbered, read_records
 from Harness.stubs import broker, types
@@ -183,6 +183,23 @@ def test_rot_in_every_replica_at_different_places(cluster, name, holders):
 
     until("all replicas are whole", is_repaired, 40)
     until("a write", lambda: wrote(cluster, broker.ProduceRequest(topic=name, records=[types.Record(value=b"more")])))
+
+
+def test_hundreds_of_batches_are_salvaged_from_behind_zeros(cluster, name):
+    topic = uuid.UUID(bytes=cluster.create_topic(name, on=(1, 2)).topic_id)
+    batch = kafka.encode([kafka.Record(b"v" * 200)])
+    for _ in range(6):
+        cluster.broker().Produce(broker.ProduceRequest(topic=name, partition=0, batches=batch * 100), timeout=20)
+    for number, first in [(1, 350), (2, 50)]:
+        (file,) = cluster.data.glob(f"broker-{number}/**/{topic}-0/*.log")
+        with open(file, "r+b") as log:
+            os.pwrite(log.fileno(), bytes(200 * len(batch)), first * len(batch))
+
+    def is_repaired():
+        return cluster.run("partitions", "verify", name).returncode == 0 and is_settled(cluster, name, [[1, 2]])
+
+    until("both replicas are whole", is_repaired, 60)
+    assert len(read_records(cluster, name)) == 600
 
 
 def test_an_unclean_election_counts_a_replica_with_a_rotten_batch(tmp_path, name):

@@ -147,3 +147,30 @@ struct SegmentScanner<Storage: LogStorage> {
     return checksum.value
   }
 }
+
+extension SegmentScanner {
+  /// The first intact batch after `place` that could belong to this log.
+  mutating func nextWhole(after place: LogPosition) throws(LogFailure) -> LogPosition? {
+    let stepBytes = 64 << 10
+    var from = place.position + 1
+    // Records can pose as any number of overlapping batches.
+    var checkableBytes = 4 * (end - from)
+    while from + RecordBatchHeader.byteCount <= end {
+      // The magic number is the 17th byte of a batch.
+      let candidates = try withBytes(at: from, count: stepBytes + 16) { bytes in
+        bytes.indices.dropFirst(16).filter { bytes[$0] == 2 }.map { from + $0 - 16 }
+      }
+      for position in candidates {
+        guard case .batch(let header) = try batch(at: position, expected: nil),
+          header.baseOffset > place.offset, header.baseOffset - place.offset <= Int64(end),
+          header.sizeInBytes <= checkableBytes
+        else { continue }
+        checkableBytes -= header.sizeInBytes
+        guard try isChecksumValid(header, at: position) else { continue }
+        return LogPosition(offset: header.baseOffset, segment: place.segment, position: position)
+      }
+      from += stepBytes
+    }
+    return nil
+  }
+}

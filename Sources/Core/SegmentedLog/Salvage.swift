@@ -17,9 +17,12 @@ extension LogStorage {
     var scanner = SegmentScanner(storage: self, segment: id, end: size)
     var search = IndexSearch(storage: self, segment: extent)
     var place = try search.start(for: offset, scanner: &scanner)
-    while place.offset <= offset,
-      case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset)
-    {
+    while place.offset <= offset {
+      guard case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) else {
+        guard let next = try scanner.nextWhole(after: place) else { return nil }
+        place = next
+        continue
+      }
       if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned,
         try scanner.isChecksumValid(header, at: place.position)
       {

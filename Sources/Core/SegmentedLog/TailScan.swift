@@ -91,7 +91,7 @@ struct TailScan {
     guard place.position >= checkpoint.position else {
       throw .damaged(file: file, position: place.position, finding: "\(finding), in bytes that had been made durable")
     }
-    if let next = try nextWhole(after: place, &scanner), try !looksTorn(from: place, to: next.position, &scanner) {
+    if let next = try scanner.nextWhole(after: place), try !looksTorn(from: place, to: next.position, &scanner) {
       throw .damaged(
         file: file, position: place.position,
         finding: "\(finding), but whole record batches follow from offset \(next.offset) on; they were not skipped")
@@ -118,33 +118,6 @@ struct TailScan {
     let (isOffsetRight, isMagicRight) = (head.offset == place.offset.rawValue, head.magic == RecordBatchHeader.magic)
     guard end(length) >= possible.lowerBound else { return isOffsetRight && isMagicRight ? scanner.end : nil }
     return possible.contains(end(length)) && (isOffsetRight || isMagicRight) ? end(length) : nil
-  }
-
-  /// The first intact batch after `place` that could belong to this log.
-  private func nextWhole<Storage>(
-    after place: LogPosition, _ scanner: inout SegmentScanner<Storage>
-  ) throws(LogFailure) -> LogPosition? {
-    let stepBytes = 64 << 10
-    var from = place.position + 1
-    // Records can pose as any number of overlapping batches.
-    var checkableBytes = 4 * (scanner.end - from)
-    while from + RecordBatchHeader.byteCount <= scanner.end {
-      // The magic number is the 17th byte of a batch.
-      let candidates = try scanner.withBytes(at: from, count: stepBytes + 16) { bytes in
-        bytes.indices.dropFirst(16).filter { bytes[$0] == 2 }.map { from + $0 - 16 }
-      }
-      for position in candidates {
-        guard case .batch(let header) = try scanner.batch(at: position, expected: nil),
-          header.baseOffset > place.offset, header.baseOffset - place.offset <= Int64(scanner.end),
-          header.sizeInBytes <= checkableBytes
-        else { continue }
-        checkableBytes -= header.sizeInBytes
-        guard try scanner.isChecksumValid(header, at: position) else { continue }
-        return LogPosition(offset: header.baseOffset, segment: place.segment, position: position)
-      }
-      from += stepBytes
-    }
-    return nil
   }
 
   /// True if an unwritten sector explains the fault. Records may contain zeros too, so the checksum is used to test

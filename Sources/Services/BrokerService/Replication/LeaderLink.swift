@@ -285,6 +285,8 @@ final class LeaderLink: DeferredWork {
       lane.logger.info(
         "batch salvaged from a damaged replica", ["partition": "\(place)", "offset": "\(notice.baseOffset)"])
       partition.leaderDelivered(delivery)
+      // The leader would go on only after a pause, and the next thousand batches may be damaged too.
+      partition.leaderConnected(leader)
     }
   }
 }
