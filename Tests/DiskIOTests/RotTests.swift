@@ -175,10 +175,24 @@ struct RotTests {
     let log = isReopened ? try await bench.open(folder) : first
     let path = bench.file("00000000000000000000.log")
     try #require((leftBytes.map { truncate(path, off_t($0)) } ?? unlink(path)) == 0)
-    try await Task.sleep(for: LinkWatch.interval)
     let failure = await #expect(throws: LogFailure.self) { _ = try await log.append([batch()]) }
     #expect(failure?.reason == .dataCorrupt)
     #expect(try SystemCalls.size(path) == leftBytes)
+  }
+
+  @Test("a log whose records are all deleted does not begin at offset 0 again for want of its manifest")
+  func emptiedWithoutManifest() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let log = try await bench.open(folder)
+    _ = try await log.append([batch(3)])
+    try await log.answers { $0.deleteRecords(before: Offset(3), completion: $1) }
+    try await log.close()
+    folder.release()
+    try #require(unlink(bench.file("manifest")) == 0)
+    let failure = await #expect(throws: LogFailure.self) { _ = try await bench.open(try bench.folder()) }
+    #expect(failure?.reason == .dataCorrupt)
   }
 
   @Test("verified batches stay as they are while readers hold them, and only a few readers hold memory")

@@ -50,6 +50,16 @@ struct ScrubTests {
     #expect(history.epoch(toSalvage: Offset(2)) == nil && history.epoch(toSalvage: Offset(4)) == LeaderEpoch(3))
   }
 
+  @Test("a batch is salvaged from behind one whose header is gone")
+  func salvageBehindZeros() throws {
+    let host = try SimulatedHost(LogConfiguration())
+    for _ in 0..<3 { try host.append(batch(2, bytes: 60), epoch: 3) }
+    try host.perform()
+    withFile(.records(SegmentID(.zero)), of: host) { $0.replaceSubrange(..<100, with: repeatElement(0, count: 100)) }
+    let found = try [0, 2, 4].map { try host.disk.salvage(batchAt: Offset($0), writtenIn: LeaderEpoch(3)) != nil }
+    #expect(found == [false, true, true])
+  }
+
   @Test("indexes whose last entries are still on their way have not rotted")
   func whileClosing() throws {
     let host = try written()
@@ -97,6 +107,19 @@ struct ScrubTests {
     try host.clean()
     let next = try #require(host.log.check(after: reached, bytesMax: 1)).perform(on: host.disk).reached
     #expect(next.position.segment.base == host.log.segmentSummaries[1].offsets.lowerBound)
+  }
+
+  @Test("an active segment that is replaced by another log's is found")
+  func replaced() throws {
+    let (host, other) = (try SimulatedHost(LogConfiguration()), try SimulatedHost(LogConfiguration()))
+    for (each, value) in [(host, "a"), (other, "b")] {
+      try each.append(keyed([("key", value)], timestamp: 0))
+      try each.perform()
+    }
+    try pass(host)
+    let file = LogFile.records(SegmentID(.zero))
+    withFile(file, of: other) { bytes in withFile(file, of: host) { $0 = bytes } }
+    #expect(throws: LogFailure.self) { try pass(host) }
   }
 
   @Test("a flipped bit is found wherever it is")

@@ -92,10 +92,10 @@ public struct Recovery: Sendable {
     return try scan(manifest, files, recordsSize: recordsSize, on: storage, repairs: repairs)
   }
 
-  /// A folder without a manifest is new, or left over from an interrupted creation. It must not contain any batches.
+  /// A folder without a manifest is new, or left over from an interrupted creation. It must never have had batches.
   private func create(_ files: [LogFile], on storage: some LogStorage) throws(LogFailure) -> RecoveredLog {
     for file in files {
-      guard try storage.size(of: file) ?? 0 == 0 else {
+      guard try storage.size(of: file) ?? 0 == 0, file.segment?.base ?? .zero == .zero else {
         throw .damaged(file: LogFile.manifest.name, position: 0, finding: "it is missing although \(file) is there")
       }
     }

@@ -18,8 +18,8 @@ public struct SegmentCheck: Hashable, Sendable {
   public let bytesMax: Int
   let epochs: LeaderEpochHistory
   let version: LogVersion
-  /// The checksums of a closed segment; nil if unknown or if the segment is still active.
-  let closed: SegmentChecksums?
+  /// The expected checksum of the batches; nil if unknown, or if the segment has more than those that are checked.
+  let records: UInt32?
   /// True if the segment is no longer appended to.
   let isClosed: Bool
   /// The expected checksums of the index files, up to the sizes in `segment`; nil if unknown.
@@ -64,7 +64,7 @@ public struct SegmentCheck: Hashable, Sendable {
         guard place.offset == segment.end.offset else {
           throw .damaged(at: place, "its record batches lead to offset \(place.offset), not to \(segment.end.offset)")
         }
-        guard closed.map({ $0.records == sum }) ?? true else {
+        guard records.map({ $0 == sum }) ?? true else {
           throw .damaged(at: place, "its record batches are not those that the manifest knows by their checksum")
         }
         if isClosed, let size = try storage.size(of: .records(segment.id)), size > place.position {
@@ -93,7 +93,7 @@ public struct SegmentCheck: Hashable, Sendable {
   /// This check, as if all batches had been found intact.
   fileprivate var withoutRecords: SegmentCheck {
     var check = self
-    check.start = CheckedPlace(position: segment.end, records: closed?.records ?? 0, version: version)
+    check.start = CheckedPlace(position: segment.end, records: records ?? 0, version: version)
     return check
   }
 
@@ -176,7 +176,7 @@ extension SegmentedLog {
       segment: SegmentExtent(
         id: segment.id, end: stop, offsetIndexBytes: offsetIndexBytes, timeIndexBytes: timeIndexBytes),
       start: start, bytesMax: bytesMax, epochs: epochs, version: version,
-      closed: isClosed ? segment.checksums : nil, isClosed: isClosed,
+      records: isClosed || stop == end ? segment.checksums?.records : nil, isClosed: isClosed,
       indexes: isClosed ? segment.checksums : isCheckpointed ? checkpoint.checksums : nil)
   }
 

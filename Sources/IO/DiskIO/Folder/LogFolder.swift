@@ -134,14 +134,15 @@ public final class LogFolder: Sendable {
     try rename(folder + Self.unknownSuffix, to: folder + Self.damagedSuffix)
   }
 
-  /// Removes replicas' folders without a manifest or batches, which would be opened as new logs. Only `hasHeld` can tell
-  /// whether they were never finished or have lost their files.
+  /// Removes replicas' folders without a manifest or any trace of batches, which would be opened as new logs. Only
+  /// `hasHeld` can tell whether they were never finished or have lost their files.
   private func removeEmpty() throws(LogFailure) {
     partitions: for partition in try partitions() {
       let folder = path + "/" + partition.description
       guard try SystemCalls.size("\(folder)/\(LogFile.manifest)") == nil else { continue }
       for name in try SystemCalls.names(in: folder) {
-        if case .records = LogFile(name: name), try SystemCalls.size("\(folder)/\(name)") != 0 { continue partitions }
+        guard case .records(let segment) = LogFile(name: name) else { continue }
+        if try SystemCalls.size("\(folder)/\(name)") != 0 || segment.base > .zero { continue partitions }
       }
       try discard(folder)
     }

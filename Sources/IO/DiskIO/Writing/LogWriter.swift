@@ -293,7 +293,9 @@ final class LogWriter: @unchecked Sendable {
     var written = 0
     do throws(LogFailure) {
       let file = try records(of: run.start.segment)
-      if link.isBroken(file, bytesMin: run.start.position) { throw Self.tamperedWith(.records(run.start.segment)) }
+      // The size is asked for each time, because a single write would hide that the file was shortened.
+      let isShort = file.withDescriptor { (0..<run.start.position).contains(lseek($0, 0, SEEK_END)) }
+      if isShort || link.isBroken(file) { throw Self.tamperedWith(.records(run.start.segment)) }
       unsynced = (run.start.segment, file)
       recent?.append(run.piece(of: files.partition, in: file))
       try run.write(to: file, past: directIOBuffer, of: files) { written += $0 }
