@@ -185,6 +185,17 @@ private let realCodecs: [CompressionCodec] = [.gzip, .snappy, .lz4, .zstd]
     }
   }
 
+  @Test(
+    "a Zstandard frame that is invalid with room to spare is also invalid without",
+    arguments: [1 << 20, 1 << 20 + 100_000, 64 << 20])
+  func oversizedBlock(limit: Int) {
+    // Exactly 1 MiB, with a block of more than the 128 KiB that the format allows.
+    let frame = bytes(
+      "28b52ffd0058580000faff7f000000026be8ff7f" + String(repeating: "02001000", count: 6)
+        + "aafb0f005c0000850c000154010034b5ff01000000010000")
+    #expect(throws: CompressionError.self) { try CompressionCodec.zstd.decompress(frame, limit: limit) }
+  }
+
   @Test("whether a Zstandard frame is valid does not depend on the frames before it")
   func beyondWindow() throws {
     // A window of 1 KiB, eight blocks of 1,000 times "a", and a match of three bytes from 4,093 before.

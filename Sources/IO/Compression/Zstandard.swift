@@ -41,6 +41,9 @@ final class ZstdDecompressor: @unchecked Sendable {
   private let context: OpaquePointer
 
   static let pool = ContextPool<ZstdDecompressor>()
+  /// Within two blocks of its room's end, the library accepts oversized blocks that it refuses elsewhere. With this much
+  /// room beyond the limit, a batch that one reader accepts is accepted by all that allow more.
+  private static let slackBytes = 257 << 10
 
   private init?() {
     guard let made = ZSTD_createDCtx() else { return nil }
@@ -53,13 +56,12 @@ final class ZstdDecompressor: @unchecked Sendable {
     let sizeMax = try sizeMax(of: bytes, limit: limit)
     guard let decompressor = pool.take(ZstdDecompressor.init) else { throw CompressionCodec.zstd.outOfMemory }
     defer { pool.give(decompressor) }
-    return try .filled(capacity: min(sizeMax, limit)) { output throws(CompressionError) in
-      let written = ZSTD_decompressDCtx(
-        decompressor.context, output.baseAddress, min(sizeMax, limit), bytes.baseAddress, bytes.count)
-      if sizeMax > limit, ZSTD_getErrorCode(written) == ZSTD_error_dstSize_tooSmall {
-        throw CompressionCodec.zstd.exceeded(limit)
-      }
-      return try checked(written)
+    let room = sizeMax - slackBytes > limit ? limit + slackBytes : sizeMax
+    return try .filled(capacity: room) { output throws(CompressionError) in
+      let written = ZSTD_decompressDCtx(decompressor.context, output.baseAddress, room, bytes.baseAddress, bytes.count)
+      let isFull = room < sizeMax && ZSTD_getErrorCode(written) == ZSTD_error_dstSize_tooSmall
+      guard !isFull, try checked(written) <= limit else { throw CompressionCodec.zstd.exceeded(limit) }
+      return written
     }
   }
 
