@@ -44,6 +44,15 @@ struct CompactionTests {
     #expect(plan == nil)
   }
 
+  @Test("a pass takes one number for all its segments, so that the numbers last")
+  func numbers() throws {
+    let host = try Self.host()
+    for index in 0..<60 { try host.append(keyed([("k\(index / 2)", "v")], timestamp: host.now.rawValue)) }
+    try host.perform()
+    try host.clean()
+    #expect(host.log.segmentSummaries.count { $0.id.cleaning == 1 } > 1 && host.log.cleaned.lastCleaning == 1)
+  }
+
   @Test("a log that begins anew while it is cleaned has files that the cleaning does not take for its own")
   func restartWhileCleaned() throws {
     let host = try Self.host()

@@ -7,7 +7,7 @@ public import Model
 public struct SegmentID: Hashable, Comparable, Sendable, CustomStringConvertible {
   /// The first offset.
   public let base: Offset
-  /// The number of the compaction that wrote the segment; 0 for an appended one. Never reused within a log.
+  /// The number of the compaction that wrote the segment; 0 for an appended one. Never reused for the same `base`.
   public let cleaning: UInt32
 
   /// Creates the ID of the segment that starts at `base`.

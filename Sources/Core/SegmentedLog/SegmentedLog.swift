@@ -79,7 +79,7 @@ public struct SegmentedLog: Sendable {
   var unremoved: [SegmentID] = []
   /// The number of checkpoints requested.
   var checkpointsCount: UInt32 = 0
-  /// The highest number that the current compaction may give to a new segment.
+  /// The number that the current compaction gives to its new segments.
   var plannedCleaning: UInt32 = 0
   /// The end of the last requested checkpoint.
   var checkpointRequested: LogPosition

@@ -10,7 +10,8 @@ final class CleanedConsumerClient: PartitionClient {
   private struct Source: Hashable {
     let broker: BrokerID
     let leaderEpoch: LeaderEpoch
-    let lastCleaning: UInt32
+    /// The segments that compaction has written.
+    let cleaned: [SegmentID]
   }
 
   private struct Answer {
@@ -55,8 +56,8 @@ final class CleanedConsumerClient: PartitionClient {
           Answer(
             batches: batches,
             source: Source(
-              broker: broker.id, leaderEpoch: bounds.leaderEpoch, lastCleaning: replica.storage.log.cleaned.lastCleaning
-            ),
+              broker: broker.id, leaderEpoch: bounds.leaderEpoch,
+              cleaned: replica.storage.log.segmentSummaries.map(\.id).filter { $0.cleaning > 0 }),
             logStartOffset: start)
         })
     } completion: { [self] answer in

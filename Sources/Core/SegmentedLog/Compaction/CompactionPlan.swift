@@ -38,8 +38,8 @@ public struct CompactionPlan: Sendable {
   let segmentBytesMax: Int
   let indexBytesMax: Int
   let indexIntervalBytes: Int
-  /// The number of the last compaction that wrote a segment.
-  let lastCleaning: UInt32
+  /// The number in the IDs of the segments that this pass writes.
+  let cleaning: UInt32
   /// The log's version when this was planned. After a truncation the pass is void.
   let version: LogVersion
   /// The time of planning.
@@ -150,13 +150,13 @@ extension SegmentedLog {
         extent: extent(ofSegmentAt: index), createdAt: segments[index].createdAt,
         agedFrom: agedFrom(segmentAt: index) ?? now)
     }
-    plannedCleaning = cleaned.lastCleaning + UInt32(parts.count)
+    plannedCleaning = cleaned.lastCleaning + 1
     return CompactionPlan(
       parts: parts, logStartOffset: logStartOffset, dirtyStart: cleaned.cleanedEnd, dirtyEnd: end,
       dirtyBytes: debt.dirtyBytes, tombstonesEnd: tombstonesEnd, epochs: epochs, producers: producers.unpacked(),
       rules: rules, retentionAge: configuration.retentionAge, segmentBytesMax: configuration.segmentBytesMax,
       indexBytesMax: configuration.indexBytesMax, indexIntervalBytes: configuration.indexIntervalBytes,
-      lastCleaning: cleaned.lastCleaning, version: version, plannedAt: now)
+      cleaning: plannedCleaning, version: version, plannedAt: now)
   }
 
   /// Closes the active segment of a compacted log once it is overfull or old enough, even if nothing is being appended.

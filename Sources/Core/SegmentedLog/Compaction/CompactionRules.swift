@@ -79,7 +79,7 @@ public struct CleanedState: Hashable, Sendable {
     deleteHorizon = nil
   }
 
-  /// Returns an ID for a new segment at `base` that neither a manifest nor a running compaction, with numbers up to
+  /// Returns an ID for a new segment at `base` that neither a manifest nor a running compaction, with the number
   /// `planned`, can be using. `isTaken` is true if the log has a segment there.
   mutating func unusedID(_ base: Offset, isTaken: Bool, after planned: UInt32) -> SegmentID {
     lastCleaning = max(lastCleaning, planned)

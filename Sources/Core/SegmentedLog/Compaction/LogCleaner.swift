@@ -158,8 +158,7 @@ public struct LogCleaner<Storage: CompactionStorage> {
       pass.tombstonesHeldAt = cleaning?.keepsOnlyForReplicas == true ? plan.tombstonesEnd : nil
       return .finished(pass)
     }
-    let id = SegmentID(
-      groups[index].first?.extent.base ?? .zero, cleaning: plan.lastCleaning + UInt32(truncatingIfNeeded: index) + 1)
+    let id = SegmentID(groups[index].first?.extent.base ?? .zero, cleaning: plan.cleaning)
     var group: GroupCleaning<Storage>
     if let begun = consume work {
       group = begun
