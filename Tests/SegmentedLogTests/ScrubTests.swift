@@ -60,6 +60,19 @@ struct ScrubTests {
     #expect(found == [false, true, true])
   }
 
+  @Test("a batch within a record's value is not salvaged")
+  func salvageEmbedded() throws {
+    var inner = batch()
+    inner.withUnsafeMutableBytes { RecordBatchStamp.stamp($0, baseOffset: Offset(1), leaderEpoch: LeaderEpoch(3)) }
+    var builder = RecordBatchBuilder()
+    builder.append(key: nil, value: inner, timestamp: Timestamp(0))
+    let host = try SimulatedHost(LogConfiguration())
+    for each in [try builder.build(), batch(fill: 0x42)] { try host.append(each, epoch: 3) }
+    try host.perform()
+    withFile(.records(SegmentID(.zero)), of: host) { $0.replaceSubrange(..<61, with: repeatElement(0, count: 61)) }
+    #expect(try host.disk.salvage(batchAt: Offset(1), writtenIn: LeaderEpoch(3)) != inner)
+  }
+
   @Test("indexes whose last entries are still on their way have not rotted")
   func whileClosing() throws {
     let host = try written()

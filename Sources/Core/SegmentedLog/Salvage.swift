@@ -19,7 +19,9 @@ extension LogStorage {
     var place = try search.start(for: offset, scanner: &scanner)
     while place.offset <= offset {
       guard case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) else {
-        guard let next = try scanner.nextWhole(after: place) else { return nil }
+        guard let next = try scanner.nextWhole(after: place), try isAnchored(next, &scanner, &search) else {
+          return nil
+        }
         place = next
         continue
       }
@@ -31,6 +33,18 @@ extension LogStorage {
       place.pass(header)
     }
     return nil
+  }
+
+  /// True if the batches from `start` on lead to an indexed one or to the file's end. One in a record's value does not.
+  private func isAnchored(
+    _ start: LogPosition, _ scanner: inout SegmentScanner<Self>, _ search: inout IndexSearch<Self>
+  ) throws(LogFailure) -> Bool {
+    var place = start
+    while case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) {
+      if try search.start(for: header.lastOffset, scanner: &scanner) == place { return true }
+      place.pass(header)
+    }
+    return place.position == scanner.end
   }
 }
 

@@ -286,7 +286,7 @@ final class LeaderLink: DeferredWork {
         "batch salvaged from a damaged replica", ["partition": "\(place)", "offset": "\(notice.baseOffset)"])
       partition.leaderDelivered(delivery)
       // The leader would go on only after a pause, and the next thousand batches may be damaged too.
-      partition.leaderConnected(leader)
+      if partition.log.logEndOffset == delivery.nextOffset { partition.leaderConnected(leader) }
     }
   }
 }
