@@ -107,12 +107,12 @@ struct StreamTurnsTests {
       let pair = Self.connect()
       _ = try Self.stall(1, on: pair)
       pair.server.session.beginTurn()
-      let hasTurn = try (0..<2).map { _ in
+      let hasTurn = try (0..<InboundFlow.messagesInTurnMax).map { _ in
         try pair.open().stream.send(Self.large)
         pair.pump()
         return pair.server.session.flow.hasTurn
       }
-      #expect(hasTurn == [true, false])
+      #expect(hasTurn.firstIndex(of: false) == InboundFlow.messagesInTurnMax - 1)
     }
   }
 

@@ -12,8 +12,11 @@ final class InboundFlow {
   private let wideBytes: Int
   private var window: ConnectionWindow
   private var turns = StreamTurns()
-  /// For how many more messages the connection's turn may go on; nil until its first one has ended.
-  private var interleavedCount: Int?
+  /// How many large messages have ended in the connection's turn.
+  private var messagesInTurn = 0
+  /// Without a bound, a connection that always has two under way would never wait. One that cuts an ordinary burst
+  /// short leaves its nearly complete requests in memory.
+  static let messagesInTurnMax = 64
 
   init(_ nghttp2: OpaquePointer, role: HTTP2Role, limits: HTTP2Limits) {
     self.nghttp2 = nghttp2
@@ -112,12 +115,11 @@ final class InboundFlow {
   }
 
   /// A large message is complete, or has been given up. The turn goes on for those that were interleaved with it: they
-  /// would hold their memory for as long as the connection waits for its next one. Later ones do not prolong it, or a
-  /// connection that always has two under way would never wait.
+  /// would hold their memory for as long as the connection waits for its next one.
   func largeMessageEnded(among streams: [HTTP2Stream]) {
     guard hasTurn else { return }
-    let left = interleavedCount.map { $0 - 1 } ?? streams.count { $0.arrivedBytesOfMessage > 0 }
-    hasTurn = left > 0 && StreamTurns.areUnderWay(streams)
-    interleavedCount = hasTurn ? left : nil
+    messagesInTurn += 1
+    hasTurn = messagesInTurn < Self.messagesInTurnMax && StreamTurns.areUnderWay(streams)
+    if !hasTurn { messagesInTurn = 0 }
   }
 }

@@ -47,7 +47,7 @@ final class ReadPauses {
       // What has been let in is finished before anything else takes memory.
       let rank = connection.session.flow.hasTurn ? Instant(.min) : waitsSince
       let pause = Pause(connection: connection, since: loop.now, rank: rank, reasons: [isNeeded], pingedAt: loop.now)
-      pauses.insert(pause, at: pauses.partitioningIndex { $0.rank > rank })
+      pauses.insert(pause, at: rank == Instant(.min) ? 0 : pauses.partitioningIndex { $0.rank > rank })
       startChecking()
     } else if connection.isPaused, let index = pauses.lastIndex(where: { $0.connection === connection }) {
       pauses[index].reasons.append(isNeeded)
