@@ -15,7 +15,7 @@ private final class SilentLink: ByteLink {
 
   /// Starts a server's connection over this link.
   func connect(
-    _ options: HTTP2ConnectionOptions = HTTP2ConnectionOptions(), receiving bytes: [UInt8], _ journal: Journal
+    _ options: HTTP2ConnectionOptions, receiving bytes: [UInt8], _ journal: Journal
   ) throws -> HTTP2Connection {
     let owner = SilentOwner(journal)
     let connection = try HTTP2Connection(
@@ -67,7 +67,7 @@ struct HTTP2ConnectionTests {
   /// Runs a connection that receives `bytes` and then nothing more, and returns what happened.
   private func silence(
     after bytes: [UInt8], _ change: @escaping @Sendable (inout HTTP2ConnectionOptions) -> Void = { _ in },
-    then act: @escaping @Sendable (HTTP2Connection, SilentLink, Journal) throws -> Void = { _, _, _ in }
+    then act: @escaping @Sendable (HTTP2Connection, SilentLink, Journal) -> Void = { _, _, _ in }
   ) async throws -> Journal {
     let journal = Journal()
     let group = try EventLoopGroup(count: 1, name: "silence")
@@ -77,7 +77,7 @@ struct HTTP2ConnectionTests {
       var options = HTTP2ConnectionOptions()
       change(&options)
       let link = SilentLink(loop)
-      try act(link.connect(options, receiving: bytes, journal), link, journal)
+      act(try link.connect(options, receiving: bytes, journal), link, journal)
     }
     for _ in 0..<6000 where !journal.all.contains(where: { $0.hasPrefix("closed") }) {
       try await Task.sleep(for: .milliseconds(10))
@@ -123,22 +123,6 @@ struct HTTP2ConnectionTests {
         }
       })
     #expect(journal.all == ["ready", "closed: done"])
-  }
-
-  @Test("keeps its place among those that wait when its pause runs out")
-  func keepsRank() async throws {
-    let journal = try await silence(
-      after: RawFrame.preface + RawFrame.settings,
-      then: { connection, link, journal in
-        let pauses = ReadPauses(connection.loop, pauseMax: .seconds(60))
-        let laterLink = SilentLink(connection.loop)
-        let later = try laterLink.connect(receiving: RawFrame.preface + RawFrame.settings, Journal())
-        connection.keptRank = Instant(0)
-        for each in [later, connection] { pauses.pause(each) { false } }
-        link.onReading = { if $0 { journal.add("reads") } }
-        laterLink.onReading = { if $0 { for each in [later, connection] { each.close("the later one reads") } } }
-      })
-    #expect(journal.all == ["ready", "reads", "closed: the later one reads"])
   }
 
   @Test("a pause lasts while any of its reasons holds")

@@ -66,8 +66,6 @@ final class HTTP2Connection {
   private(set) var isDraining = false
   /// Server: how long its turns with large requests have taken.
   var turnHistory = TurnHistory()
-  /// Server: its place among paused connections, if its last pause has run out before its turn came (`ReadPauses`).
-  var keptRank: Instant?
   /// The HTTP/2 session.
   private(set) var session: HTTP2Session!
   private var connection: TLSConnection!

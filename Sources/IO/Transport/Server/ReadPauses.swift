@@ -9,8 +9,6 @@ final class ReadPauses {
   private struct Pause {
     let connection: HTTP2Connection
     let since: Instant
-    /// When it has begun to wait, maybe in an earlier pause.
-    let rank: Instant
     /// It is needed while any of these is true.
     var reasons: [() -> Bool]
     var pingedAt: Instant
@@ -26,7 +24,7 @@ final class ReadPauses {
 
   private let loop: EventLoop
   private let pauseMax: Duration
-  /// By rank, which is the order in which they are resumed.
+  /// In the order in which they are resumed.
   private var pauses: [Pause] = []
   private var turns = ConnectionTurns()
   /// Nil while large requests may arrive.
@@ -43,11 +41,9 @@ final class ReadPauses {
   /// Stops reading from `connection` for as long as that `isNeeded`.
   func pause(_ connection: HTTP2Connection, while isNeeded: @escaping () -> Bool) {
     if connection.pauseReading() {
-      let waitsSince = connection.keptRank.take() ?? loop.now
+      let pause = Pause(connection: connection, since: loop.now, reasons: [isNeeded], pingedAt: loop.now)
       // What has been let in is finished before anything else takes memory.
-      let rank = connection.session.flow.hasTurn ? Instant(.min) : waitsSince
-      let pause = Pause(connection: connection, since: loop.now, rank: rank, reasons: [isNeeded], pingedAt: loop.now)
-      pauses.insert(pause, at: rank == Instant(.min) ? 0 : pauses.partitioningIndex { $0.rank > rank })
+      pauses.insert(pause, at: connection.session.flow.hasTurn ? 0 : pauses.count)
       startChecking()
     } else if connection.isPaused, let index = pauses.lastIndex(where: { $0.connection === connection }) {
       pauses[index].reasons.append(isNeeded)
@@ -101,7 +97,6 @@ final class ReadPauses {
       }
       let mustEnd = now - pause.since >= pauseMax || pause.connection.isDraining
       guard mustEnd || !isNeeded && mayResume(pause) else { return pause }
-      if mustEnd, pause.hasHelped { pause.connection.keptRank = pause.rank }
       pause.connection.resumeReading(
         after: now - pause.since, forAtLeast: pause.hasHelped ? .zero : Self.restAfterFailure)
       return nil
