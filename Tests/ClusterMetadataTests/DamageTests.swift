@@ -26,6 +26,15 @@ struct DamageTests {
     try cluster.heartbeat(id)
   }
 
+  /// Restarts a broker that has not closed these logs.
+  private func restart(
+    _ cluster: inout Cluster, _ id: Int32, incarnation: UInt64 = 2, unsynced: [TopicPartition: OffsetAndEpoch]
+  ) throws {
+    let registration = Cluster.registration(broker: id, incarnation: incarnation)
+    try cluster.ask(.registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
+    try cluster.heartbeat(id)
+  }
+
   private func position(_ epoch: Int32, _ offset: Int64) -> OffsetAndEpoch {
     OffsetAndEpoch(lastEpoch: LeaderEpoch(epoch), endOffset: Offset(offset))
   }
@@ -142,11 +151,8 @@ struct DamageTests {
     try cluster.create("orders", assignments: [[1, 2]], overrides: ["flush": "os"])
     try cluster.create("synced", assignments: [[1, 2]])
     func restart(_ id: Int32, _ left: OffsetAndEpoch) throws {
-      let registration = Cluster.registration(broker: id, incarnation: 2)
       let unsynced = [try cluster.place("orders", 0): left, try cluster.place("synced", 0): left]
-      try cluster.ask(
-        .registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
-      try cluster.heartbeat(id)
+      try self.restart(&cluster, id, unsynced: unsynced)
     }
     try cluster.pass(.seconds(5), alive: [1])
     #expect(try state(cluster).isr == ids(1) && state(cluster).eligibleLeaders == ids(2))
@@ -168,10 +174,8 @@ struct DamageTests {
     var cluster = try Cluster(brokers: 3)
     try cluster.create("orders", assignments: [[3, 1, 2]], overrides: ["flush": "os"])
     for (id, left) in [(Int32(1), position(0, 40)), (2, position(0, 40)), (3, position(0, 10))] {
-      let registration = Cluster.registration(broker: id, incarnation: 2)
       let unsynced = [try cluster.place("orders", 0): left]
-      try cluster.ask(.registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
-      try cluster.heartbeat(id)
+      try restart(&cluster, id, unsynced: unsynced)
       // The leader has to learn that it is alone before it can feed that replica.
       if id == 2 { #expect(try state(cluster).leader == BrokerID(3) && state(cluster).leaderEpoch == LeaderEpoch(1)) }
     }
@@ -185,10 +189,8 @@ struct DamageTests {
     try cluster.pass(.seconds(5))
     try restart(&cluster, 1, left: position(0, 100))
     for (id, left) in [(Int32(1), position(0, 50)), (2, position(0, 100))] {
-      let registration = Cluster.registration(broker: id, incarnation: 3)
       let unsynced = [try cluster.place("orders", 0): left]
-      try cluster.ask(.registerBroker(RegisterBroker(registration: registration, clusterID: nil, unsynced: unsynced)))
-      try cluster.heartbeat(id)
+      try restart(&cluster, id, incarnation: 3, unsynced: unsynced)
     }
     #expect(try state(cluster).leader == BrokerID(2))
   }
