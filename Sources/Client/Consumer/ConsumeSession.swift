@@ -203,6 +203,7 @@ final class ConsumeSession {
       case .cancel(let id): streams.removeValue(forKey: id)?.call?.cancel()
       case .refresh(let topic): link.refresh(topic)
       case .wake(let at): wake(at)
+      case .cut(let partition, let end): progress[partition]?.noteCut(at: end)
       case .failed(let partition, let error):
         let isListed =
           link.cache.has(partition) && plan.timeUnknown(partition, at: loop.now) < Self.missingMax
@@ -286,6 +287,9 @@ final class ConsumeSession {
     plan.received(
       partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith, isEnd: answer.end)
     if known == nil { noteStart(of: partition, answer, on: stream) }
+    if !stream.unanswered.isEmpty, stream.unanswered.remove(partition) != nil {
+      progress[partition]?.noteAnswer(in: answer.leaderEpoch)
+    }
     stream.positions[partition] = answer.nextOffset
     if !wrong.isEmpty { wrong[partition] = nil }
     if let slice = answer.batches.slice, !slice.isEmpty {
@@ -348,6 +352,8 @@ final class ConsumeStream: ClientStreamHandler {
   fileprivate var timestamps: [TopicPartition: Int64] = [:]
   /// The partitions that start at their end.
   fileprivate var fromEnd: Set<TopicPartition> = []
+  /// The partitions of which nothing has arrived yet.
+  fileprivate var unanswered: Set<TopicPartition>
   fileprivate var call: Call?
   private weak var session: ConsumeSession?
 
@@ -359,6 +365,7 @@ final class ConsumeStream: ClientStreamHandler {
     self.leader = leader
     self.route = route
     self.starts = starts
+    unanswered = Set(starts.map(\.partition))
     for start in starts {
       switch start.position {
       case .offset(let offset): positions[start.partition] = offset

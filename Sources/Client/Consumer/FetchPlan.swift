@@ -27,6 +27,8 @@ struct FetchPlan {
     case refresh(topic: String)
     /// Call `plan` again at this time.
     case wake(Instant)
+    /// Note that reading goes back to this offset, because records that have been received are lost.
+    case cut(TopicPartition, at: Int64)
     /// Report that the partition cannot be read.
     case failed(TopicPartition, NewswireError)
   }
@@ -292,12 +294,24 @@ struct FetchPlan {
   /// An unclean election has lost records that were read, from `end` on. Others have their offsets now.
   private mutating func diverged(_ partition: TopicPartition, at end: Int64) {
     entries[partition] = Entry(position: .offset(end))
+    pendingEffects.append(.cut(partition, at: end))
     guard resetPolicy == .fail else { return }
     entries[partition]!.reading = .ended
     let message =
       "partition \(partition) has lost records that were read, and has others from offset \(end) on: read from there"
     pendingEffects.append(
       .failed(partition, NewswireError(.offsetOutOfRange, message, metadata: ["end_offset": "\(end)"])))
+  }
+
+  /// A reader that fell behind deleted records continues at the first one left. One beyond the end has missed nothing.
+  private mutating func reset(_ partition: TopicPartition, after error: NewswireError) {
+    let isLate = entries[partition]!.position.isBeforeLog(by: error)
+    let begins = resetPolicy == .earliest || isLate
+    entries[partition]!.position = begins ? .beginning : .end
+    entries[partition]!.leaderEpoch = nil
+    if !isLate, let end = error.metadata[begins ? "log_start_offset" : "log_end_offset"].flatMap({ Int64($0) }) {
+      pendingEffects.append(.cut(partition, at: end))
+    }
   }
 
   private mutating func fail(
@@ -311,11 +325,7 @@ struct FetchPlan {
     if error.reason == .fencedLeaderEpoch, let end = error.metadata["end_offset"].flatMap({ Int64($0) }) {
       diverged(partition, at: end)
     } else if error.reason == .offsetOutOfRange, resetPolicy != .fail {
-      // A reader that fell behind deleted records continues at the first one left. One beyond the end has missed
-      // nothing.
-      let isLate = entries[partition]!.position.isBeforeLog(by: error)
-      entries[partition]!.position = resetPolicy == .earliest || isLate ? .beginning : .end
-      entries[partition]!.leaderEpoch = nil
+      reset(partition, after: error)
       entries[partition]!.reading = .waits(until: now + delay)
     } else if error.reason == .dataCorrupt, entries[partition]!.failures > Self.corruptMax {
       entries[partition]!.reading = .ended

@@ -2,8 +2,17 @@ internal import Synchronization
 
 /// How far a partition has been processed, shared between its reader and the code that commits.
 final class PartitionProgress: Sendable {
+  /// A loss of records that had been received, by an unclean election.
+  private struct Cut {
+    /// Where reading goes on.
+    let end: Int64
+    /// The leader epoch in which it does; nil until then.
+    var nextEpoch: Int32?
+  }
+
   private let offset = Atomic<Int64>(-1)
-  private let epoch = Atomic<Int32>(-1)
+  private let epoch = Atomic<Int32>(0)
+  private let cuts = Mutex<[Cut]>([])
   private let revoked = Atomic<Bool>(false)
   private let announced = Atomic<Bool>(false)
   /// The topic's ID if a group assigned the partition, to detect a new topic with the same name.
@@ -13,14 +22,32 @@ final class PartitionProgress: Sendable {
 
   /// The next offset to read and the last record's leader epoch; nil until something has been processed.
   var processed: (offset: Int64, leaderEpoch: Int32)? {
+    // In this order, a lost offset never comes with the epoch of the records that replace it.
+    let epoch = epoch.load(ordering: .acquiring)
     let offset = offset.load(ordering: .acquiring)
-    return offset < 0 ? nil : (offset, epoch.load(ordering: .relaxed))
+    return offset < 0 ? nil : (offset, epoch)
   }
 
   /// Marks everything before `next` as processed.
   func advance(to next: Int64, leaderEpoch: Int32) {
-    epoch.store(leaderEpoch, ordering: .relaxed)
     offset.store(next, ordering: .releasing)
+    epoch.store(leaderEpoch, ordering: .releasing)
+  }
+
+  /// Notes that the records received so far count only up to `end`.
+  func noteCut(at end: Int64) { cuts.withLock { $0.append(Cut(end: end)) } }
+
+  /// Notes the leader epoch of the first answer after a cut.
+  func noteAnswer(in leaderEpoch: Int32) {
+    cuts.withLock { $0 = $0.map { Cut(end: $0.end, nextEpoch: $0.nextEpoch ?? leaderEpoch) } }
+  }
+
+  /// The ends of all cuts so far, in order.
+  var cutEnds: [Int64] { cuts.withLock { $0.map(\.end) } }
+
+  /// Where the records that were served in `leaderEpoch` have been cut off since; nil if they have not.
+  func end(of leaderEpoch: Int32) -> Int64? {
+    cuts.withLock { $0.filter { leaderEpoch < $0.nextEpoch ?? .max }.map(\.end).min() }
   }
 
   /// True once the partition's records must no longer be delivered.

@@ -66,7 +66,8 @@ public final class GroupConsumer: Sendable {
     }
   }
 
-  /// Commits all processed records of the assigned partitions. Never moves a committed offset backwards.
+  /// Commits all processed records of the assigned partitions. Moves a committed offset backwards only if an
+  /// unclean election has lost the records before it.
   ///
   /// Throws `partitionNotAssigned` if the member loses its partitions meanwhile. Only ``RebalanceListener/onLost``
   /// reports those lost before the call.

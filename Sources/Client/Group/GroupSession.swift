@@ -13,6 +13,16 @@ final class GroupSession {
     var leaderEpoch: Int32?
     /// The ID of the topic that was read; empty for whichever topic currently has the name.
     var topicID: [UInt8] = []
+    /// Where the log had been cut while the member read it, each time until this offset was to be committed.
+    var cutEnds: [Int64] = []
+
+    /// The offset in the log as its reader knows it by now. One that is lost would make the next member skip the
+    /// records that replace it.
+    func adjusted(to token: PartitionProgress) -> Offset {
+      var offset = Offset(next: next, leaderEpoch: leaderEpoch, topicID: token.topicID, cutEnds: token.cutEnds)
+      if let end = leaderEpoch.flatMap(token.end), end < next { (offset.next, offset.leaderEpoch) = (end, nil) }
+      return offset
+    }
   }
 
   /// How long a leaving member waits for the reader to finish its current batch.
@@ -412,8 +422,7 @@ final class GroupSession {
     var offsets: [TopicPartition: Offset] = [:]
     for (partition, progress) in progress where partitions?.contains(partition) ?? true {
       guard let processed = progress.processed else { continue }
-      offsets[partition] = Offset(
-        next: processed.offset, leaderEpoch: processed.leaderEpoch, topicID: progress.topicID)
+      offsets[partition] = Offset(next: processed.offset, leaderEpoch: processed.leaderEpoch).adjusted(to: progress)
     }
     commits.commit(offsets, isExplicit: false, done)
   }
@@ -437,8 +446,8 @@ final class GroupSession {
   /// same names.
   func commit(_ offsets: [TopicPartition: Offset], _ done: @escaping Done) {
     var offsets = offsets
-    for partition in Array(offsets.keys) {
-      if let token = progress[partition] { offsets[partition]?.topicID = token.topicID }
+    for (partition, offset) in offsets {
+      if let token = progress[partition] { offsets[partition] = offset.adjusted(to: token) }
     }
     commits.commit(offsets, isExplicit: true, done)
   }

@@ -23,7 +23,8 @@ final class OffsetCommits {
     /// itself was truncated. An explicit one is always sent: one that has failed may still have been written.
     func needs(_ offset: GroupSession.Offset, after committed: GroupSession.Offset?) -> Bool {
       guard !isExplicit, let committed else { return true }
-      return offset.next > committed.next || offset.isOfLaterLeader(than: committed)
+      return offset.next > committed.next
+        || offset.cutEnds.dropFirst(committed.cutEnds.count).contains { $0 < committed.next }
     }
 
     mutating func lose(_ partitions: [TopicPartition], committed: [TopicPartition: GroupSession.Offset]) {
@@ -52,6 +53,8 @@ final class OffsetCommits {
   private static let timeout: Duration = .seconds(5)
   /// The maximum number of partitions in one call.
   private static let partitionsMax = 10_000
+  private static let notInGroup = NewswireError(
+    .unknownMemberID, "the member is not in the group at the moment: its partitions may have been reassigned")
 
   private unowned let session: GroupSession
   private var waiting = Queue<Commit>()
@@ -77,7 +80,7 @@ final class OffsetCommits {
       Commit(
         offsets: offsets, isExplicit: isExplicit, number: lastNumber, done: done, deadline: session.loop.now + patience)
     )
-    if current == nil { next() }
+    next()
   }
 
   /// Drops pending commits for partitions that others may now own, even if the partitions return to this member.
@@ -86,18 +89,25 @@ final class OffsetCommits {
     waiting.update { [committed] in $0.lose(partitions, committed: committed) }
   }
 
+  /// Sends the next commit, unless one is under way. Those that need no call are answered, which may be thousands.
   private func next() {
-    guard var commit = waiting.popFirst() else { return }
-    commit.offsets = commit.offsets.filter { commit.needs($1, after: committed[$0]) }
-    if commit.offsets.isEmpty { return finish(commit, commit.resultWithoutOffsets) }
-    current = commit
-    send(commit)
+    while current == nil, var commit = waiting.popFirst() {
+      commit.offsets = commit.offsets.filter { commit.needs($1, after: committed[$0]) }
+      if commit.offsets.isEmpty {
+        commit.done(commit.resultWithoutOffsets)
+      } else if session.epoch == nil {
+        commit.done(.failure(Self.notInGroup))
+      } else {
+        current = commit
+        send(commit)
+      }
+    }
   }
 
   private func finish(_ commit: Commit, _ result: Result<Void, NewswireError>) {
     current = nil
     commit.done(result)
-    if current == nil { next() }
+    next()
   }
 
   /// Fails all pending commits because the client is closed.
@@ -112,11 +122,7 @@ final class OffsetCommits {
 
   /// Sends the commit, or as much of it as one call may have.
   private func send(_ commit: Commit) {
-    guard let epoch = session.epoch else {
-      let error = NewswireError(
-        .unknownMemberID, "the member is not in the group at the moment: its partitions may have been reassigned")
-      return finish(commit, .failure(error))
-    }
+    guard let epoch = session.epoch else { return finish(commit, .failure(Self.notInGroup)) }
     let sent = commit.offsets.sorted { $0.key < $1.key }.prefix(Self.partitionsMax)
     let request = NewswireV1.CommitOffsetsRequest(
       group: session.group, memberID: session.memberID, memberEpoch: epoch,
@@ -233,13 +239,5 @@ extension OffsetCommits.Fetched {
 
   fileprivate func adding(_ others: Self) -> Self {
     Self(offsets: offsets.merging(others.offsets) { first, _ in first }, unknown: unknown.union(others.unknown))
-  }
-}
-
-extension GroupSession.Offset {
-  /// True if this offset has a later leader epoch. After an unclean election, the log may end earlier than before.
-  fileprivate func isOfLaterLeader(than other: Self) -> Bool {
-    guard let leaderEpoch, let before = other.leaderEpoch else { return false }
-    return leaderEpoch > before
   }
 }

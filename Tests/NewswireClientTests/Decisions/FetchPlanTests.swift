@@ -38,10 +38,11 @@ struct FetchPlanTests {
     let fenced = NewswireError(.fencedLeaderEpoch, "epoch 3 ended earlier", metadata: ["end_offset": "5"])
     plan.streamEnded(2, error: fenced, now: .ms(0), using: &random)
     let effects = plan.plan(now: .ms(0)) { _ in 2 }
+    #expect(effects.count == 2 && effects.first == .cut(a, at: 5))
     if case .failed(a, let error) = effects.last {
       #expect(policy == .fail && error.reason == .offsetOutOfRange)
     } else {
-      #expect(policy == .latest && effects == [.open(3, leader: 2, [start(a, .offset(5))])])
+      #expect(policy == .latest && effects.last == .open(3, leader: 2, [start(a, .offset(5))]))
     }
   }
 
