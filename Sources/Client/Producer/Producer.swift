@@ -39,7 +39,8 @@ public final class Producer: Sendable {
 
   deinit {
     let cluster = cluster
-    sender.execute { sender in
+    // Not at once: a listener may have dropped the last reference, and the sender would pass for idle while it tells it.
+    sender.enqueue { sender in
       // Keeps the cluster connection alive until the last records have been sent.
       sender.whenIdle { _ = cluster }
     }

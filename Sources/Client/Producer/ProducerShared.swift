@@ -109,28 +109,20 @@ final class ProducerShared: Sendable {
   func settle(_ run: ProduceRun, _ result: Result<RecordMetadata, NewswireError>) {
     switch result {
     case .success(let first):
-      let (waiters, flushers) = intake.withLock { ($0.takeWaiters(of: run), $0.settle(run)) }
+      let waiters = intake.withLock { intake in
+        intake.settle(run)
+        return intake.takeWaiters(of: run)
+      }
       for waiter in waiters {
         var metadata = first
         metadata.offset = first.offset.map { $0 + (waiter.number - run.firstNumber) }
         waiter.answer.give(.success(metadata))
       }
-      complete(flushers)
     case .failure(let error):
       // Tasks that have been cancelled are not told.
       let toldCount = intake.withLock { $0.takeWaiters(of: run) }.count { $0.answer.give(.failure(error)) }
       if toldCount < run.recordsCount { fail(error) }
-      complete(intake.withLock { $0.settle(run) })
+      intake.withLock { $0.settle(run) }
     }
-  }
-
-  private func complete(_ flushers: [ProducerIntake.Flusher]) {
-    var isTold = false
-    for flusher in flushers {
-      let isWaiting = flusher.answer.give(flusher.failure.map { .failure($0) } ?? .success(()))
-      if isWaiting, flusher.failure != nil { isTold = true }
-    }
-    // The waiting tasks were cancelled, so the next flush reports the failure.
-    if !isTold, let failure = flushers.lazy.compactMap(\.failure).first { fail(failure) }
   }
 }

@@ -18,6 +18,30 @@ struct GivenUpProducerTests {
     await cluster.stop()
   }
 
+  @Test("so it is if the listener lets go of the producer when it is told of a failure")
+  func letGoByListener() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    let holder = Mutex<Producer?>(nil)
+    var options = ProducerOptions()
+    options.onAcknowledgement = { told in
+      guard told.error != nil, let producer = holder.withLock({ $0.take() }) else { return }
+      #expect((try? producer.tryEnqueue(ProducerRecord(topic: "t", value: "c"))) == true)
+    }
+    holder.withLock { [options] in $0 = client.producer(options) }
+    try await holder.withLock { $0 }?.send(ProducerRecord(topic: "t", value: "a"))
+    cluster.lead("t", 0, by: nil)
+    try await holder.withLock { $0 }?.enqueue(ProducerRecord(topic: "t", value: "b"))
+    cluster.state.withLock { $0.faults = [.refuse(.permissionDenied)] }
+    cluster.lead("t", 0, by: 1)
+    let end = ContinuousClock.now + .seconds(10)
+    while try cluster.values("t", 0).count < 2, .now < end { try await Task.sleep(for: .milliseconds(5)) }
+    #expect(try cluster.values("t", 0) == ["a", "c"])
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("a loss is told although the numbers have begun anew since, after records were given up")
   func lostAfterGivingUp() async throws {
     let cluster = try await FakeCluster()

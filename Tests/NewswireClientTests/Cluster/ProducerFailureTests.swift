@@ -86,6 +86,24 @@ struct ProducerFailureTests {
     }
   }
 
+  @Test("so they have if the producer stops because another topic is gone")
+  func lostThenStopped() async throws {
+    try await withProducer(with: { $0.afterFailure = .stop }) { cluster, producer, _ in
+      cluster.create("gone", partitions: 1)
+      try await producer.send(ProducerRecord(topic: "gone", value: "first"))
+      cluster.state.withLock { $0.faults = [.loseAnswer] + Array(repeating: .refuse(.leaderNotAvailable), count: 999) }
+      let sending = Task { try await producer.send(record("a")) }
+      while try cluster.values("t", 0).count < 2 { try await Task.sleep(for: .milliseconds(5)) }
+      cluster.state.withLock { state in
+        state.topics["gone"] = nil
+        state.version += 1
+      }
+      try await producer.enqueue(ProducerRecord(topic: "gone", value: "b"))
+      let error = await #expect(throws: NewswireError.self) { try await sending.value }
+      #expect(error?.reason == .outcomeUnknown && error?.message.contains("gone") == true)
+    }
+  }
+
   @Test("records whose time has run out behind others are not sent any more")
   func expired() async throws {
     try await withProducer(deliveryTimeout: .seconds(3)) { cluster, producer, outcomes in

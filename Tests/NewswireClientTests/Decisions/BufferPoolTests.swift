@@ -21,6 +21,13 @@ struct BufferPoolTests {
     #expect(try burst(64) == first)
   }
 
+  @Test("an empty pool grants a buffer that rounding takes beyond its limit, as nothing could make more room")
+  func roundedBeyond() throws {
+    let pool = BufferPool(bytesMax: (2 << 20) - 1)
+    let buffer = try #require(pool.allocate((1 << 20) + 21))
+    withExtendedLifetime(buffer) { #expect(pool.allocate(1) == nil) }
+  }
+
   @Test("what has not been needed between two trims is freed")
   func trimmed() throws {
     try burst(10)

@@ -35,11 +35,11 @@ final class BufferPool: Sendable {
   var idleBytes: Int { state.withLock { $0.idle.byteCount } }
 
   /// A buffer of at least `capacity` bytes; nil if that would exceed the limit. `onRoom` then signals when to retry.
-  /// With `mayOverdraw`, any free memory is enough.
+  /// With `mayOverdraw`, any free memory is enough. So it is if none is in use, as no more would become free.
   func allocate(_ capacity: Int, mayOverdraw: Bool = false) -> ByteStorage? {
     let size = Self.rounded(capacity)
     let hasRoom = state.withLock { state in
-      let hasRoom = state.outstandingBytes + (mayOverdraw ? 1 : size) <= bytesMax
+      let hasRoom = state.outstandingBytes + (mayOverdraw || state.outstandingBytes == 0 ? 1 : size) <= bytesMax
       if hasRoom { state.outstandingBytes += size } else { state.isWanted = true }
       return hasRoom
     }

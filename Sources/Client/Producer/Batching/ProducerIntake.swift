@@ -15,7 +15,7 @@ struct ProducerIntake {
   }
 
   /// A task waiting for a flush, and the first failure that it has to report.
-  struct Flusher {
+  private struct Flusher {
     let answer: PendingAnswer<Void>
     var failure: NewswireError?
   }
@@ -75,13 +75,15 @@ struct ProducerIntake {
     return done
   }
 
-  /// Settles all records of the partition up to the run's end. Returns the flushes that are now complete.
-  mutating func settle(_ run: ProduceRun) -> [Flusher] {
+  /// Settles all records of the partition up to the run's end. Answers the flushes that are now complete.
+  mutating func settle(_ run: ProduceRun) {
     while answered.count <= run.slot { answered.append(0) }
     answered[run.slot] = run.endNumber
-    let tickets = flushes.answered(run.slot, endNumber: run.endNumber)
-    if !tickets.isEmpty { failure = nil }
-    return tickets.compactMap { flushers.removeValue(forKey: $0) }
+    let done = flushes.answered(run.slot, endNumber: run.endNumber).compactMap { flushers.removeValue(forKey: $0) }
+    guard !done.isEmpty else { return }
+    let told = done.filter { $0.answer.give($0.failure.map { .failure($0) } ?? .success(())) }
+    // If the waiting tasks were cancelled, the next flush reports the failure.
+    failure = told.contains { $0.failure != nil } ? nil : done.lazy.compactMap(\.failure).first
   }
 
   /// Registers a flush of all records added so far. If there is nothing to wait for, returns false and any pending

@@ -218,7 +218,10 @@ extension ProduceSender {
 
   /// The error to report for a request. A definite error could make the caller write the records twice.
   private func outcome(_ slot: Slot, _ number: ProduceWindow.Number, _ error: NewswireError) -> NewswireError {
-    guard !error.leavesOutcomeUnknown, error.reason != .closed, error.reason != .unknownTopic,
+    // A producer that stops passes on the error of other records, whose topic may be another one.
+    let isDeleted =
+      error.reason == .unknownTopic && (failure == nil || link.cache.topics[partition(of: slot).topic] == nil)
+    guard !error.leavesOutcomeUnknown, error.reason != .closed, !isDeleted,
       scheduler.requests(of: slot).contains(where: { $0.number == number && $0.mayBeWritten })
     else { return error }
     return unknownOutcome(slot, error)
