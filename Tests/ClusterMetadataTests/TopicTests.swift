@@ -293,6 +293,28 @@ struct TopicTests {
     #expect(try alter(&cluster, unknown).refusal?.reason == .invalidConfiguration)
   }
 
+  @Test(
+    "a setting from a later version leaves the others in force, and no record is removed until it is unset",
+    arguments: ["later.key", "compression.type"], ["delete", "compact", "compact,delete"])
+  func laterSetting(key: String, policy: String) throws {
+    var cluster = try Cluster(brokers: 1)
+    try cluster.create("orders")
+    let id = try #require(cluster.image.topic(named: "orders")).id
+    let known = ["cleanup.policy": policy, "retention.bytes": "4096", "segment.bytes": "2048"]
+    var image = cluster.image
+    cluster.log.append(.topicConfigurationChanged(id, overrides: known.merging([key: "later"]) { $1 }))
+    image.apply(try #require(cluster.log.last), at: image.endOffset)
+    let configuration = try #require(image.topic(id)).configuration
+    #expect(configuration.segmentBytesMax == 2048 && configuration.cleanupPolicy.compacts == (policy != "delete"))
+    #expect(configuration.retention == nil && configuration.retentionBytes == nil)
+    #expect(configuration.compactionLagMin > .seconds(100 * 365 * 86_400))
+
+    cluster.metadata = ClusterMetadata(image: image, policy: MetadataPolicy())
+    cluster.handle(.activated(Cluster.coordinator(1), newCluster: Cluster.identity))
+    _ = try alter(&cluster, .init(topic: .name("orders"), unset: [key])).get()
+    #expect(try cluster.image.topic(id)?.configuration == TopicConfiguration(overrides: known))
+  }
+
   @Test("topics of one partition each are spread over the brokers, also after some have been deleted")
   func spreadOfSmallTopics() throws {
     var cluster = try Cluster(brokers: 3)

@@ -157,6 +157,24 @@ public struct TopicConfiguration: Hashable, Sendable {
     }
   }
 
+  /// Takes settings that a coordinator has accepted, which may be of a later version.
+  ///
+  /// If this version would refuse some, it goes by the others, but puts off retention and compaction: the
+  /// refused ones may be what keeps the records.
+  public init(accepted overrides: [String: String]) {
+    if let configuration = try? TopicConfiguration(overrides: overrides) {
+      self = configuration
+      return
+    }
+    var checked: [TopicConfigurationKey: String] = [:]
+    for (name, value) in overrides {
+      if let key = TopicConfigurationKey(rawValue: name), key.entry.kind.takes(value) { checked[key] = value }
+    }
+    let never = "\(Int64.max)"
+    checked.merge([.retention: "-1", .retentionBytes: "-1", .minCompactionLag: never, .maxCompactionLag: never]) { $1 }
+    self.init(checked: checked)
+  }
+
   private init(checked: [TopicConfigurationKey: String]) { settings = Settings(Values(checked: checked)) }
 
   /// Compares the settings, with a fast path for shared storage.

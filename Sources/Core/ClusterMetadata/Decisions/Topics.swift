@@ -178,7 +178,8 @@ extension Draft {
   private func checkOverrides(_ change: AlterTopics.Change, of topic: Topic) throws(Refusal) -> [String: String] {
     var overrides = topic.overrides
     for key in change.unset {
-      guard TopicConfigurationKey(rawValue: key) != nil, change.set[key] == nil else {
+      // A later version may have set a key that this one does not know.
+      guard TopicConfigurationKey(rawValue: key) != nil || topic.overrides[key] != nil, change.set[key] == nil else {
         throw Refusal(
           .invalidConfiguration, "\"\(key.cut(toBytes: 100))\" is not a topic configuration, or is both set and unset",
           field: key)

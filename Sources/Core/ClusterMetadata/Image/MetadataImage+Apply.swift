@@ -29,7 +29,7 @@ extension MetadataImage {
     case .topicDeleted(let id): deleteTopic(id)
     case .topicConfigurationChanged(let id, let overrides):
       topicsByID[id]?.overrides = overrides
-      topicsByID[id]?.configuration = Self.configuration(overrides)
+      topicsByID[id]?.configuration = TopicConfiguration(accepted: overrides)
     case .topicSynced(let id, let offset): topicsByID[id]?.syncedSince = offset
     case .partitionCreated(let place, let state): createPartition(place, state)
     case .partitionChanged(let place, let state):
@@ -53,7 +53,7 @@ extension MetadataImage {
 
   private mutating func createTopic(_ id: TopicID, _ name: TopicName, _ overrides: [String: String]) {
     topicsByID[id] = Topic(
-      id: id, name: name, overrides: overrides, configuration: Self.configuration(overrides), partitions: [])
+      id: id, name: name, overrides: overrides, configuration: TopicConfiguration(accepted: overrides), partitions: [])
     topicIDs[name] = id
     topicNames.insert(name, at: topicNames.partitioningIndex { $0 > name })
   }
@@ -73,12 +73,6 @@ extension MetadataImage {
     if topicsByID[place.topic]?.name.description == Self.consumerOffsetsName {
       groupShards.append(GroupShardOwner(owner: nil, ownerEpoch: nil, epoch: .zero))
     }
-  }
-
-  /// Falls back to the defaults for a configuration that this version does not fully support: another version accepted
-  /// it.
-  private static func configuration(_ overrides: [String: String]) -> TopicConfiguration {
-    (try? TopicConfiguration(overrides: overrides)) ?? .default
   }
 
   private mutating func remember(_ request: RememberedRequest) {
