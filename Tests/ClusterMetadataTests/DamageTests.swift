@@ -365,6 +365,30 @@ struct DamageTests {
     #expect(try state(cluster).leader == broker.id)
   }
 
+  @Test("a partition is not reduced to a leader that is damaged, as the others may have the only good batches")
+  func reducedToDamagedLeader() throws {
+    var cluster = try threeReplicas()
+    let place = try cluster.place("orders", 0)
+    for broker in cluster.image.brokers.reversed() {
+      var heartbeat = BrokerHeartbeat(id: broker.id, epoch: broker.epoch, appliedEndOffset: cluster.image.endOffset)
+      heartbeat.damaged = [place: FoundDamage(end: position(0, 10), leaderEpoch: try state(cluster).leaderEpoch)]
+      try cluster.ask(.brokerHeartbeat(heartbeat))
+    }
+    func refusals() throws -> [ErrorReason?] {
+      let move = ReassignPartitions(
+        moves: [.init(.init(topic: .name("orders"), partition: place.partition), to: ids(1))], validateOnly: true)
+      let change = AlterTopics(validateOnly: true, changes: [.init(topic: .name("orders"), replicationFactor: 1)])
+      guard case .partitionsReassigned(let moved) = try cluster.ask(.reassignPartitions(move)),
+        case .topicsAltered(let altered) = try cluster.ask(.alterTopics(change))
+      else { throw UnexpectedReply() }
+      return [moved[0].refusal?.reason, altered[0].refusal?.reason]
+    }
+    #expect(try state(cluster).leader == BrokerID(1) && state(cluster).isr == ids(1))
+    #expect(try refusals() == [.notEnoughReplicas, .notEnoughReplicas])
+    try cluster.heartbeat(1)
+    #expect(try refusals() == [nil, nil])
+  }
+
   @Test("a failed folder's replicas are as those of a dead broker; a full one's lead only if no other can")
   func folders() throws {
     var cluster = try threeReplicas()

@@ -104,6 +104,7 @@ extension Draft {
       settlePartitions(on: [broker.id])
       growConsumerOffsets()
     }
+    reportedDamage[broker.id] = heartbeat.damaged.isEmpty ? nil : Set(heartbeat.damaged.keys)
     for (place, damage) in heartbeat.damaged.sorted(by: { $0.key < $1.key }) {
       noteDamage(place, on: broker.id, damage)
     }

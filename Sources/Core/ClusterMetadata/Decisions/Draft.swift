@@ -10,6 +10,8 @@ struct Draft: Sendable {
   private(set) var records: [MetadataRecord] = []
   /// The partitions that the current request would have added so far, if it only validates.
   var triedPartitionCount = 0
+  /// The damaged replicas in each broker's latest heartbeat. The image does not say if a leader is one of them.
+  var reportedDamage: [BrokerID: Set<TopicPartition>] = [:]
   let policy: MetadataPolicy
 
   init(image: MetadataImage, policy: MetadataPolicy) {

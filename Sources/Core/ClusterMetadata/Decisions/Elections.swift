@@ -19,8 +19,10 @@ extension Draft {
           let candidates = all[place] ?? [:]
           let (state, ends) = (state.relocated(to: candidates), candidates.mapValues(\.end))
           // A replica that is left out may be the only one with the latest records.
-          let soundCount = living(state, ends).count { candidates[$0]?.isDamaged == false }
-          if case .comparing = request.kind, !state.isInDoubt || soundCount < state.replicas.count {
+          func areAllSound() -> Bool {
+            living(state, ends).count { candidates[$0]?.isDamaged == false } == state.replicas.count
+          }
+          if case .comparing = request.kind, !state.isInDoubt || !areAllSound() {
             throw Refusal(.leaderNotAvailable, "\(name(place)) is not in doubt, or waits for some of its brokers")
           }
           return try electUncleanLeader(target, state, ends, validateOnly: request.validateOnly)

@@ -10,7 +10,7 @@ extension Draft {
       do throws(Refusal) {
         let (place, state) = try resolve(move.target)
         let target = try checkTarget(move.replicas, of: place, state)
-        let moved = try state.moving(to: target, in: circumstances(place.topic, state), name(place))
+        let moved = try moving(place, state, to: target)
         guard named.insert(place).inserted else {
           throw Refusal(.invalidRequest, "the request moves \(name(place)) twice", field: "partition")
         }
@@ -20,6 +20,22 @@ extension Draft {
         return .failure(error)
       }
     }
+  }
+
+  /// The partition's state with a new target. Refused if that removes replicas at once while the leader is damaged: they
+  /// may have the only good copies of its bad batches. A move that ends later has been able to copy everything.
+  private func moving(
+    _ place: TopicPartition, _ state: PartitionState, to target: [BrokerID]
+  ) throws(Refusal) -> PartitionState {
+    let circumstances = circumstances(place.topic, state)
+    let moved = try state.moving(to: target, in: circumstances, name(place))
+    guard let leader = state.leader, reportedDamage[leader]?.contains(place) == true,
+      moved.settled(in: circumstances).replicas.count < moved.replicas.count
+    else { return moved }
+    throw Refusal(
+      .notEnoughReplicas,
+      "\(name(place)) cannot do with fewer replicas while its leader, broker \(leader), is damaged: wait until another "
+        + "one is in sync, or see `newswire partitions verify`", field: "replicas")
   }
 
   private func checkTarget(
@@ -189,7 +205,7 @@ extension Draft {
           "\(name(place)) cannot have \(factor) replicas; \(usable.count) brokers are ready to take them",
           metadata: ["broker_count": "\(usable.count)"], field: "replication_factor")
       }
-      moved.append((place, try state.moving(to: target, in: circumstances(topic.id, state), name(place))))
+      moved.append((place, try moving(place, state, to: target)))
     }
     return moved
   }
@@ -216,9 +232,7 @@ extension Draft {
         }
       let target = choose(place, state, &current)
       placement = (place.topic, current)
-      guard let target,
-        let moved = try? state.moving(to: target, in: circumstances(place.topic, state), name(place))
-      else { continue }
+      guard let target, let moved = try? moving(place, state, to: target) else { continue }
       settle(place, moved)
     }
   }
