@@ -295,6 +295,16 @@ struct OffsetTests {
     #expect(try fetch(&harness, nil) == [])
   }
 
+  @Test("and those whose removal has not been written when the shard is lost")
+  func removalLost() throws {
+    var harness = try Harness()
+    _ = try commit(&harness, nil, [(0, 5)])
+    harness.writesAtOnce = false
+    harness.handle(.topicsChanged(GroupTopics(), deleted: [orders.id]))
+    harness.reload()
+    #expect(try fetch(&harness, nil) == [])
+  }
+
   @Test("offsets are reset only while the group has no members")
   func resets() throws {
     var harness = try Harness()

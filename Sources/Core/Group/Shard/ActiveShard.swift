@@ -34,6 +34,8 @@ struct ActiveShard: Sendable {
   struct Remains: Sendable {
     let timeLeft: [Deadline: Duration]
     let commitNumbers: CommitNumbers
+    /// Deleted topics whose offsets may still be in the log.
+    let deleted: [TopicID]
   }
 
   var table: GroupTable
@@ -45,6 +47,8 @@ struct ActiveShard: Sendable {
   var held: [RequestToken: MemberKey] = [:]
   /// The pending writes that change which partitions a member has to give up, in order. It hears of that only afterwards.
   var untold: [(key: MemberKey, write: WriteID)] = []
+  /// Deleted topics, in order, until the write after which the log has none of their offsets.
+  private var unwrittenDeletions: [(topics: [TopicID], write: WriteID)] = []
   var deadlines = Deadlines<Deadline>()
   /// The records emitted so far for the current event.
   private(set) var records: [GroupRecord] = []
@@ -129,6 +133,7 @@ struct ActiveShard: Sendable {
       let changedAgain = Set(untold.map(\.key))
       for (key, _) in told where !changedAgain.contains(key) { watchRevocation(of: key) }
     }
+    unwrittenDeletions.removeAll { $0.write <= id }
     outbox.written(upTo: id)
     commitNumbers.written(upTo: id)
     effects += outbox.takeReady()
@@ -139,7 +144,9 @@ struct ActiveShard: Sendable {
     effects += outbox.takeAll(refusing: refusal)
     effects += held.keys.sorted().map { .reply($0, .failure(refusal)) }
     commitNumbers.undoUnwritten()
-    return Remains(timeLeft: deadlines.remaining(at: now), commitNumbers: commitNumbers)
+    return Remains(
+      timeLeft: deadlines.remaining(at: now), commitNumbers: commitNumbers,
+      deleted: unwrittenDeletions.flatMap(\.topics))
   }
 
   mutating func cancel(_ token: RequestToken) {
@@ -167,6 +174,7 @@ struct ActiveShard: Sendable {
       if isConcerned == true { rebalanceIfTopicsChanged(id) }
     }
     flush(into: &effects)
+    if !deleted.isEmpty, let write = outbox.lastPendingWrite { unwrittenDeletions.append((deleted, write)) }
   }
 
   mutating func timeElapsed(at now: Instant, time: Timestamp, into effects: inout [GroupShard.Effect]) {

@@ -140,6 +140,7 @@ public struct GroupShard: Sendable {
         return
       }
       var shard = ActiveShard(table: table, topics: topics, policy: policy, at: now, time: time)
+      deleted += remains?.deleted ?? []
       shard.begin(with: remains.take(), into: &effects)
       if !deleted.isEmpty {
         shard.changeTopics(topics, deleted: exchange(&deleted, with: []), at: now, time: time, into: &effects)

@@ -16,6 +16,9 @@ struct Outbox: Sendable {
   /// The ID that the next write will have.
   var comingWrite: WriteID { WriteID(lastWrite.rawValue + 1) }
 
+  /// The latest write, unless it is complete.
+  var lastPendingWrite: WriteID? { lastWrite > written ? lastWrite : nil }
+
   /// Allocates the ID of the next write.
   mutating func nextWrite() -> WriteID {
     lastWrite = comingWrite
