@@ -4,13 +4,14 @@ import os
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import grpc
 import pytest
 
 from Harness import kafka, nghttp
 from Harness.admin import active, partitions
 from Harness.cluster import Cluster, until
 from Harness.records import is_written
-from Harness.stubs import broker
+from Harness.stubs import broker, coordinator
 from Torture.ailing import AilingDisk
 
 MEGABYTE = kafka.encode([kafka.Record(os.urandom(1000))] * 1000)
@@ -87,5 +88,28 @@ def test_a_coordinator_whose_disk_stalls_for_longer_than_a_lease_fences_nobody(t
         epoch = partitions(cluster, "before")[0].leader_epoch
         disk.stall(4)
         cluster.create_topic("meanwhile")
+        cluster.create_topic("afterwards")
+        assert partitions(cluster, "before")[0].leader_epoch == epoch
+
+
+def test_calls_that_wait_for_the_coordinators_disk_do_not_shut_out_heartbeats(tmp_path):
+    disk = AilingDisk(tmp_path / "coordinator-1")
+    environment = {"NEWSWIRE_BROKERS_LEASE": "2500ms", "NEWSWIRE_BROKERS_HEARTBEAT": "200ms", **disk.environment}
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
+        cluster.create_topic("before")
+        epoch = partitions(cluster, "before")[0].leader_epoch
+        request = coordinator.CreateTopicsRequest(topics=[coordinator.NewTopic(name="tried")], validate_only=True)
+
+        def is_full():
+            calls = [cluster.coordinator().CreateTopics.future(request, timeout=0.5) for _ in range(800)]
+            return any(call.code() == grpc.StatusCode.RESOURCE_EXHAUSTED for call in calls)
+
+        disk.fail("sync hang")
+        creating = cluster.coordinator().CreateTopics.future(
+            coordinator.CreateTopicsRequest(topics=[coordinator.NewTopic(name="meanwhile")]), timeout=120)
+        until("a call being refused", is_full, 90)
+        time.sleep(4)
+        disk.work()
+        creating.result()
         cluster.create_topic("afterwards")
         assert partitions(cluster, "before")[0].leader_epoch == epoch

@@ -114,8 +114,9 @@ final class MetadataHost {
   }
 
   private func attempt(_ request: MetadataRequest, completion: @escaping Completion) {
-    guard completions.count < Self.requestsMax else {
-      let refusal = Refusal(.resourceExhausted, "\(Self.requestsMax) requests are already waiting for the metadata log")
+    guard completions.count < Self.waitingMax(before: request) else {
+      let refusal = Refusal(
+        .resourceExhausted, "\(completions.count) requests are already waiting for the metadata log")
       return completion(.failure(refusal))
     }
     nextToken += 1
@@ -124,7 +125,13 @@ final class MetadataHost {
     handle(.requestReceived(request, token))
   }
 
-  private static let requestsMax = 10_000
+  /// Other requests must not shut out heartbeats while the disk stalls, or every lease would expire.
+  private static func waitingMax(before request: MetadataRequest) -> Int {
+    switch request {
+    case .brokerHeartbeat, .groupCoordinatorHeartbeat: 100_000
+    default: 10_000
+    }
+  }
 
   /// Up to `limit` encoded records, committed from `offset` on; nil if they are no longer kept individually.
   func committedRecords(from offset: MetadataOffset, limit: Int) -> [[UInt8]]? {
