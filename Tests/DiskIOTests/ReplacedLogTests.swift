@@ -176,6 +176,17 @@ struct ReplacedLogTests {
     #expect(try bench.folder().isLeftOpen)
   }
 
+  @Test("a folder with replicas counts as left open if nothing says who used it last")
+  func missingUse() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    #expect(!folder.isLeftOpen)
+    try await bench.open(folder).close()
+    folder.release()
+    #expect(try bench.folder().isLeftOpen)
+  }
+
   @Test("a log that waits for room is closed only when nothing of it is under way to its files any more")
   func stalled() async throws {
     let bench = try Workbench()

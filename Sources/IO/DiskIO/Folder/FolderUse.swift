@@ -22,7 +22,7 @@ public struct FolderUse: Hashable, Sendable {
   /// For a folder that has never been used.
   init() {}
 
-  /// For a folder whose file is unreadable. Nothing says that its logs have been closed.
+  /// For a folder whose file is unreadable or gone. Nothing says that its logs have been closed.
   static var unknown: FolderUse {
     var use = FolderUse()
     use.writer = noID

@@ -81,7 +81,8 @@ public final class LogFolder: Sendable {
     try SystemCalls.makeFolder(path)
     lock = try FolderLock(path)
     let used = try SystemCalls.contents(path + "/" + FolderUse.fileName, bytesMax: 4096)
-    lastUse = Mutex(used.map { FolderUse(decoding: $0) ?? .unknown } ?? FolderUse())
+    let isUnused = used == nil ? try Self.partitions(in: path).isEmpty : false
+    lastUse = Mutex(isUnused ? FolderUse() : used.flatMap { FolderUse(decoding: $0) } ?? .unknown)
     let name = path + "/" + Self.identityName
     if let bytes = try SystemCalls.contents(name, bytesMax: 4096) {
       let identity = try Self.decode(bytes, name)
