@@ -19,6 +19,14 @@ def bound_text(bound):
     return f"{bound[0]} {number(bound[1])}" if bound else ""
 
 
+def keys_to_compare(old, row):
+    """A ratio to the machine's limit is more reliable than the value, which varies with the machine's speed. But one to
+    another figure of Newswire's stays the same if both get worse."""
+    if old["ratio"] is None or row["ratio"] is None:
+        return ["value"]
+    return ["value", "ratio"] if row["limit_is_own"] else ["ratio"]
+
+
 class Figures:
     """The rows of the table, in the order of measurement."""
 
@@ -26,9 +34,9 @@ class Figures:
         self.say = say
         self.rows = []
 
-    def add(self, name, value, unit, bound=None, limit=None, ratio_bound=None, ratio=None):
+    def add(self, name, value, unit, bound=None, limit=None, ratio_bound=None, ratio=None, limit_is_own=False):
         """Adds a row. `bound` is a pair such as ("<=", 1.4); `ratio_bound` is the same for the ratio to `limit`, the
-        machine's own value.
+        machine's own value or, with `limit_is_own`, that of Newswire in an easier case.
 
         Where there were several rounds, `ratio` is their median.
         """
@@ -40,14 +48,14 @@ class Figures:
         if ratio_bound and ratio is not None:
             verdicts.append(HOLDS[ratio_bound[0]](ratio, ratio_bound[1]))
         row = dict(figure=name, value=value, unit=unit, bound=bound, limit=limit, ratio=ratio, ratio_bound=ratio_bound,
-                   holds=all(verdicts) if verdicts else None)
+                   limit_is_own=limit_is_own, holds=all(verdicts) if verdicts else None)
         self.rows.append(row)
         self.say("    " + "  ".join(cell for cell in self.cells(row) if cell))
 
     def failed(self, name):
         """Adds a row for a part that could not be measured."""
         self.rows.append(dict(figure=f"{name} (failed)", value=None, unit="", bound=None, limit=None, ratio=None,
-                              ratio_bound=None, holds=False))
+                              ratio_bound=None, limit_is_own=False, holds=False))
 
     def cells(self, row):
         verdict = {None: "", True: "holds", False: "MISSED"}[row["holds"]]
@@ -73,23 +81,21 @@ class Figures:
         """Compares the figures with those of an earlier run, given as its JSON."""
         then = {row["figure"]: row for row in before["figures"]}
         better, worse = [], []
-        for row in self.rows:
-            old = then.get(row["figure"])
-            if not old or not old["value"] or not row["value"]:
+        measured = {row["figure"]: row for row in self.rows if row["value"] is not None}
+        for name, row in measured.items():
+            old = then.get(name)
+            if not old or old["value"] is None:
                 continue
-            # The ratio to the limit is more reliable than the value, which varies with the machine's speed.
-            key = "ratio" if old["ratio"] and row["ratio"] else "value"
-            change = row[key] / old[key]
             is_better_if_more = row["unit"].endswith("/s") or (row["bound"] or row["ratio_bound"] or "<")[0][0] == ">"
-            worsening = 1 / change if is_better_if_more else change
-            words = f"{row['figure']} ({row['unit']}): {number(old[key])} -> {number(row[key])}, {change:.2f} times"
-            if worsening > NOISE:
-                worse.append(words)
-            elif worsening < 1 / NOISE:
-                better.append(words)
+            for key in keys_to_compare(old, row):
+                if max(old[key], row[key]) <= NOISE * min(old[key], row[key]):
+                    continue
+                words = f"{name} ({'ratio' if key == 'ratio' else row['unit']}): {number(old[key])} -> {number(row[key])}"
+                words += f", {row[key] / old[key]:.2f} times" if old[key] else ""
+                (better if (row[key] > old[key]) == is_better_if_more else worse).append(words)
         lines = [f"better: {words}" for words in better] + [f"WORSE:  {words}" for words in worse]
-        measured = {row["figure"] for row in self.rows if row["value"]}
-        missing = [f"not measured this time: {name}" for name, old in then.items() if old["value"] and name not in measured]
+        missing = [f"not measured this time: {name}" for name, old in then.items()
+                   if old["value"] is not None and name not in measured]
         return "\n".join((lines or ["nothing has changed by more than a tenth"]) + missing) + "\n"
 
     @property

@@ -72,8 +72,8 @@ class Rounds:
         return statistics.median(
             result[key] / limit[key] for result, limit in zip(self.results, self.limits, strict=True))
 
-    def add(self, figures, name, key, unit, bound=None, ratio_bound=None):
-        figures.add(name, self.median(key), unit, bound, self.limit(key), ratio_bound, self.ratio(key))
+    def add(self, figures, name, key, unit, bound=None, ratio_bound=None, limit_is_own=False):
+        figures.add(name, self.median(key), unit, bound, self.limit(key), ratio_bound, self.ratio(key), limit_is_own)
 
 
 def in_turns(cluster, settings, limit, product):
@@ -227,7 +227,8 @@ def consumers(cluster, settings, figures):
     finally:
         for reader in readers:
             end(reader)
-    figures.add("100 consumers of one tail, 1,000 records/s, limit: 10: broker CPU", costs[1], "us/record", None, costs[0])
+    figures.add("100 consumers of one tail, 1,000 records/s, limit: 10: broker CPU", costs[1], "us/record",
+                limit=costs[0], limit_is_own=True)
 
 
 # ---- many partitions
@@ -240,14 +241,15 @@ def partitions(cluster, settings, figures):
              "--seconds", 10, *warm)
     few = cluster.bench(*words, "--partitions", 6)
     some = cluster.bench(*words, "--partitions", 100)
-    figures.add("batches of 16 KiB over 100 partitions, limit: over 6", some[SPEED], "MB/s", None, few[SPEED])
+    figures.add("batches of 16 KiB over 100 partitions, limit: over 6", some[SPEED], "MB/s", limit=few[SPEED],
+                limit_is_own=True)
     keyed = cluster.bench(*words, "--partitions", 1000, "--keyed")
-    figures.add("the same with keys, over 1,000 partitions", keyed[SPEED], "MB/s", None, few[SPEED])
+    figures.add("the same with keys, over 1,000 partitions", keyed[SPEED], "MB/s", limit=few[SPEED], limit_is_own=True)
     cluster.create_topic("bench-10000", 10_000)
     rounds = in_turns(cluster, settings, (*words, "--partitions", 6), (*words, "--topic", "bench-10000"))
     name = "batches of 16 KiB over 10,000 partitions, limit: over 6"
-    rounds.add(figures, f"{name}: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.5))
-    rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB")
+    rounds.add(figures, f"{name}: throughput", SPEED, "MB/s", ratio_bound=(">=", 0.5), limit_is_own=True)
+    rounds.add(figures, f"{name}: broker CPU", BROKER_CPU, "s/GB", limit_is_own=True)
     # Otherwise, chance would decide how much of the first round is still cached.
     cluster.forget_pages()
     read = cluster.bench("consume", "--topic", "bench-10000", "--records", rounds.results[0]["records"], "--warm-up", 0)
@@ -276,9 +278,9 @@ def cold(cluster, settings, figures):
     records = int(gigabytes * 1e6)
     filled = cluster.bench("produce", "--records", records, "--topic", "cold", "--warm-up", 0)
     rate = int(filled["records_per_second"] / 2)
-    # Long enough to be covered by the reads, so that every measured write has concurrent readers.
     seconds = max(4, int(gigabytes * 1.5))
     write = ("produce", "--rate", rate, "--records", rate * seconds, "--warm-up", rate, "--seconds", seconds)
+    read = ("consume", "--records", records, "--topic", "cold", "--warm-up", 0)
     alone, beside, readings = [], [], []
     # A single stall of the disk decides a p99, with or without readers.
     for _ in range(settings.rounds):
@@ -287,12 +289,15 @@ def cold(cluster, settings, figures):
         time.sleep(5)
         alone.append(cluster.bench(*write))
         writing = cluster.begin(*write)
-        readings.append(cluster.bench("consume", "--records", records, "--topic", "cold", "--warm-up", 0))
+        readings.append(cluster.bench(*read))
+        # Every measured write must have a reader next to it, however fast the disk is. The broker evicts what it has read.
+        while writing.is_running():
+            cluster.bench(*read)
         beside.append(writing.results()[0])
     name = f"{gigabytes:g} GB read cold while writing at half speed"
     latencies = Rounds([result["latency_ms"] for result in alone], [result["latency_ms"] for result in beside])
-    latencies.add(figures, f"{name}: p99 of writes, limit: without", "p99", "ms", ratio_bound=("<=", 4))
-    Rounds(alone, beside).add(figures, f"{name}: written, limit: without", SPEED, "MB/s")
+    latencies.add(figures, f"{name}: p99 of writes, limit: without", "p99", "ms", ratio_bound=("<=", 4), limit_is_own=True)
+    Rounds(alone, beside).add(figures, f"{name}: written, limit: without", SPEED, "MB/s", limit_is_own=True)
     figures.add(f"{name}: read", statistics.median(reading[SPEED] for reading in readings), "MB/s")
     cluster.forget_pages()
     reading = cluster.bench("consume", "--records", min(records, 2_000_000), "--topic", "cold", "--warm-up", 0)

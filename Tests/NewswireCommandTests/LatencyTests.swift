@@ -80,6 +80,7 @@ struct LatencyTests {
     #expect(pace.due(0) == Instant(5_000_000))
     #expect(pace.due(1) == Instant(6_000_000))
     #expect(pace.due(1_000_000) == Instant(1_000_005_000_000))
+    #expect(pace.due(1 << 50) > pace.due(1 << 40))
   }
 
   @Test("what is acknowledged of a partition is what was handed over for it first")

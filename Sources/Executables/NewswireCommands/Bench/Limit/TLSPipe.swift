@@ -49,9 +49,10 @@ struct TLSPipe: Sendable {
     let sending = try EventLoop(name: "sender")
     for loop in [receiving, sending] { loop.start() }
     defer { for loop in [receiving, sending] { loop.stop() } }
+    let values = Values(count: batchBytes)
     let began = monotonicNow()
     async let received = LoopBound((), on: receiving).run { _ in try receive(listener, to: file) }
-    async let sent = LoopBound((), on: sending).run { _ in try send(port, from: file) }
+    async let sent = LoopBound((), on: sending).run { _ in try send(values, to: port, from: file) }
     // The side with the file has the error that matters: the other one only learns that the connection broke.
     if case .read = work { _ = try await sent }
     let (receiver, sender) = try await (received, sent)
@@ -88,7 +89,7 @@ struct TLSPipe: Sendable {
     return threadTime() - began
   }
 
-  private func send(_ port: UInt16, from file: Int32) throws -> Double {
+  private func send(_ values: Values, to port: UInt16, from file: Int32) throws -> Double {
     var address = loopback(port)
     let socket = newswire_tcp_socket(&address, 0)
     defer { close(socket) }
@@ -101,10 +102,10 @@ struct TLSPipe: Sendable {
     let session = try TLSPipeSession(TLS_client_method(), socket, certificate: certificate, key: key)
     try session.finish(SSL_connect(session.ssl), "connect")
     try session.gatherWrites(batchBytes)
-    let began = threadTime()
     let batch = UnsafeMutableRawBufferPointer.allocate(byteCount: batchBytes, alignment: 4096)
     defer { batch.deallocate() }
-    batch.copyBytes(from: Values(count: batchBytes)[0])
+    batch.copyBytes(from: values[0])
+    let began = threadTime()
     switch work {
     case .answer(let rate): try exchange(UnsafeRawBufferPointer(batch), over: session, rate: rate)
     case .append: try stream(batch, from: nil, over: session)

@@ -17,7 +17,7 @@ struct Pace: Sendable {
   }
 
   /// The due time of the event with this number.
-  func due(_ number: Int64) -> Instant { began + .nanoseconds(Int64(Double(number) * interval)) }
+  func due(_ number: Int64) -> Instant { began + .nanoseconds(Int64(min(Double(number) * interval, 9e18))) }
 
   /// How many records are due before `moment`.
   func count(dueBefore moment: Instant) -> Int64 {
@@ -56,7 +56,7 @@ struct Pace: Sendable {
 ///
 /// Records of one partition are acknowledged in the order in which they were sent, so their numbers are sufficient.
 struct InFlightRecords {
-  private var open: [Int32: [Range<Int64>]] = [:]
+  private var open: [Int32: ArraySlice<Range<Int64>>] = [:]
 
   /// Adds a record sent to a partition. Numbers must increase.
   mutating func add(_ number: Int64, to partition: Int32) {
@@ -78,8 +78,10 @@ struct InFlightRecords {
       let end = min(first.upperBound, first.lowerBound + left)
       removed.append(first.lowerBound..<end)
       left -= end - first.lowerBound
-      if end == first.upperBound { ranges.removeFirst() } else { ranges[0] = end..<first.upperBound }
+      if end == first.upperBound { ranges.removeFirst() } else { ranges[ranges.startIndex] = end..<first.upperBound }
     }
+    // With keys, each record has a range of its own. Moving a long backlog up each time would count as the client's cost.
+    if ranges.startIndex > ranges.count { ranges = ArraySlice(Array(ranges)) }
     if !ranges.isEmpty { open[partition] = ranges }
     return removed
   }
