@@ -86,6 +86,21 @@ struct FollowerFeedTests {
   private let b = place(1)
   private let c = place(2)
 
+  @Test("a read that stalls leaves its room in flight to others, and is still sent")
+  func stalled() throws {
+    var bench = FeedBench()
+    for place in [a, b, c] { bench.agree(place, end: 10, catchingUp: true) }
+    let reads = bench.turn().reads
+    try #require(reads.count == 2)
+    bench.handle(.stalled(reads[0]))
+    #expect(bench.turn().readPlaces == [2])
+    #expect(bench.feed.awaits(reads[0]))
+    bench.answer(reads[0], end: 10)
+    bench.grow(a, to: 20, catchingUp: true)
+    for place in [b, c] { bench.handle(.dropped(place)) }
+    #expect(bench.turn().reads.map(\.from.rawValue) == [10])
+  }
+
   @Test("begins at the follower's end and goes on until its own")
   func fromTheEnd() throws {
     var bench = FeedBench()

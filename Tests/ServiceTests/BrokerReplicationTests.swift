@@ -2,9 +2,12 @@ import Bytes
 import ClusterMetadata
 import Messages
 import Model
+import NewswireClient
 import Node
 import Testing
 import Transport
+
+import struct Model.TopicPartition
 
 /// Tests replication between brokers over real connections and disks.
 @Suite("Replication between brokers", .serialized, .timeLimit(.minutes(5)))
@@ -198,6 +201,39 @@ struct BrokerReplicationTests {
       while try #require(try await newer.next()).logEndOffset < 5 {}
       older.cancel()
       newer.cancel()
+    }
+  }
+
+  @Test("a partition that waits for room in flight is sent when the one that has taken it is deleted")
+  func roomOfDeleted() async throws {
+    try await LocalCluster.with(.init(brokers: 3, loops: 1)) { cluster in
+      for (name, count) in [("t", Int32(1)), ("u", 3)] { try await cluster.createTopic(name, partitions: count) }
+      let epoch = try #require(try await cluster.view(.broker(1)).image.broker(BrokerID(2))).epoch.rawValue
+      await cluster.stop(.broker(2))
+      try await until("the broker is out of sync") { try await state(cluster, 0).isr.count == 2 }
+      let image = try await cluster.view(.coordinator(1)).image
+      let (large, small) = (try #require(image.topic(named: "t")), try #require(image.topic(named: "u")))
+      let leader = try #require(large.partitions[0].leader)
+      let beside = try #require(small.partitions.firstIndex { $0.leader == leader })
+      let producer = try await cluster.client().producer()
+      try await producer.send(.init(topic: "u", partition: Int32(beside), value: "waits"))
+      for _ in 0..<6 { try await producer.send(.init(topic: "t", value: [UInt8](repeating: 1, count: 900_000))) }
+
+      let stream = try await cluster.channel(.broker(leader.rawValue), as: "broker-2").stream(
+        Wire.Replication.replicate, options: options(20))
+      defer { stream.cancel() }
+      func ask(_ topic: Topic, _ index: Int) async throws {
+        let position = Wire.ReplicaPosition(
+          topicID: topic.id.bytes, partition: Int32(index), leaderEpoch: topic.partitions[index].leaderEpoch.rawValue,
+          creditBytes: 8 << 20, asks: true)
+        try await stream.send(Wire.ReplicateRequest(brokerID: 2, brokerEpoch: epoch, positions: [position]))
+      }
+      try await ask(large, 0)
+      while try #require(try await stream.next()).baseOffset < 4 {}
+      try await ask(small, beside)
+      while try #require(try await stream.next()).asked == nil {}
+      try await cluster.client().admin.deleteTopic("t")
+      while try #require(try await stream.next()).batches.count == 0 {}
     }
   }
 

@@ -93,6 +93,31 @@ def test_a_replica_that_cannot_be_deleted_leaves_its_disk_in_use(stopped):
     assert "disk folder failed" not in cluster.log(LAST).read_text()
 
 
+def test_a_leader_goes_on_sending_from_its_other_folder_when_one_hangs(scratch):
+    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"})
+    cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
+    with cluster:
+        assert cluster.create_topic(TOPIC, 48, 1) is None
+        led = {p.partition for p in cluster.partitions(TOPIC) if p.leader_id == 2}
+        writer = Writer(cluster)
+        for partition in led:
+            writer.write(partition)
+        written = [file.parent for file in cluster.folder("broker-2").glob("a/*/*.log") if bytes(200) in file.read_bytes()]
+        hanging = {int(log.name.rpartition("-")[2]) for log in written}
+
+        def copied():
+            return {p.partition for p in cluster.partitions(TOPIC) if 1 in p.in_sync_replicas} & led
+
+        # More than a leader has in flight to the replicas of one broker that are catching up.
+        assert len(hanging) > 4 and led - hanging
+        cluster.ailing.fail("read hang")
+        for partitions in hanging, led - hanging:
+            cluster.words("partitions", "reassign", *(f"{TOPIC}:{partition}=2,1" for partition in partitions))
+        until("copies from the other folder", lambda: copied() == led - hanging, 30)
+        cluster.ailing.work()
+        until("the rest", lambda: copied() == led, 30)
+
+
 @pytest.mark.parametrize("calls", ["write sync", "write sync hang"])
 def test_a_follower_goes_on_copying_to_its_other_folder_when_one_fails(scratch, calls):
     cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"})

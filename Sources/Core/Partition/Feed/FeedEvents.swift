@@ -45,6 +45,8 @@ public enum FeedEvent: Hashable, Sendable {
   case dropped(TopicPartition)
   /// A read has been sent: `bytes` of batches, up to `nextOffset`. Zero if there were none.
   case sent(FeedRead, bytes: Int, nextOffset: Offset)
+  /// A read is taking long. It no longer counts as in flight until it is `sent`.
+  case stalled(FeedRead)
   /// Decide what to send now. Sent after other events, and when a requested wake-up is due.
   case turnCame
 }

@@ -96,6 +96,7 @@ public struct FollowerFeed: Sendable {
     case .grown(let place, let news): grown(place, news)
     case .dropped(let place): drop(place)
     case .sent(let read, let bytes, let nextOffset): sent(read, bytes, nextOffset, now, &quota)
+    case .stalled(let read): stalled(read, &quota)
     case .turnCame: takeTurns(now, &quota, into: &effects)
     }
   }
@@ -160,6 +161,14 @@ public struct FollowerFeed: Sendable {
       entry.news.writtenEndOffset = min(entry.news.writtenEndOffset, entry.position)
     }
     store(entry, for: read.place)
+  }
+
+  private mutating func stalled(_ read: FeedRead, _ quota: inout ByteQuota) {
+    guard var entry = entries[read.place], entry.turn == read.turn, let reserved = entry.reading else { return }
+    if entry.news.isCatchingUp { quota.giveBack(reserved) }
+    count(-reserved, in: &entry)
+    entry.reading = 0
+    entries[read.place] = entry
   }
 
   /// Stores a changed entry, and queues the partition if it has batches or news to send.

@@ -26,6 +26,8 @@ final class FollowerFeeder {
   }
 
   private static let retryAfter = Duration.seconds(1)
+  /// How long a read from one disk may keep those from others waiting for room in flight.
+  private static let readPatience = Duration.seconds(2)
 
   let outlet: FollowerOutlet
   /// Newer streams have higher numbers.
@@ -36,6 +38,8 @@ final class FollowerFeeder {
   private var fed = PartitionMap<Fed>()
   /// The divergence queries not answered yet.
   private var asking: [TopicPartition: DivergenceQuery] = [:]
+  /// The disk folders in which a read has stalled, each with the partitions whose reads are put off until one ends.
+  private var stalled: [UUID128: Set<TopicPartition>] = [:]
   private var effects: [FeedEffect] = []
   private var outgoing: [NewswireInternalV1.ReplicateResponse] = []
   private var timer: (timer: LoopTimer, at: Instant)?
@@ -177,9 +181,19 @@ final class FollowerFeeder {
   }
 
   private func look(up search: BatchLookup, _ read: FeedRead) {
-    guard let log = fed[read.place]?.partition.log else { return }
-    log.look(up: search) { [weak self] result in
+    guard let partition = fed[read.place]?.partition else { return }
+    let folder = partition.folder
+    guard stalled[folder] == nil else {
+      stalled[folder]?.insert(read.place)
+      return handle(.sent(read, bytes: 0, nextOffset: read.from))
+    }
+    let watch = lane.loop.schedule(after: Self.readPatience) { [weak self] in self?.stall(read, in: folder) }
+    partition.log.look(up: search) { [weak self] result in
+      watch.cancel()
       guard let self, !isOver else { return }
+      for place in stalled.removeValue(forKey: folder)?.sorted() ?? [] {
+        if let fed = fed[place] { _ = grown(fed.partition) }
+      }
       switch result {
       case .success(let found?): send(found, read)
       case .success(nil): handle(.sent(read, bytes: 0, nextOffset: read.from))
@@ -187,6 +201,13 @@ final class FollowerFeeder {
       }
       lane.replication.turnIsDue(self)
     }
+  }
+
+  private func stall(_ read: FeedRead, in folder: UUID128) {
+    guard !isOver else { return }
+    stalled[folder] = stalled[folder] ?? []
+    handle(.stalled(read))
+    lane.replication.turnIsDue(self)
   }
 
   private func send(_ found: LogRead, _ read: FeedRead) {

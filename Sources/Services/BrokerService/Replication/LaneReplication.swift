@@ -100,7 +100,11 @@ final class LaneReplication: DeferredWork {
   /// Called when the replica's role has changed or it has been removed.
   func forget(_ place: TopicPartition) {
     if let leader = leaders[place] { leave(leader, place) }
-    for feeder in followers.removeValue(forKey: place) ?? [] { feeder.drop(place) }
+    for feeder in followers.removeValue(forKey: place) ?? [] {
+      feeder.drop(place)
+      // Others may have been waiting for the room that it took in flight.
+      turnIsDue(feeder)
+    }
     guard let queries = early.removeValue(forKey: place) else { return }
     ripe += queries
     turnIsComing()
