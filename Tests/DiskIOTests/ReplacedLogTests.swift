@@ -259,6 +259,21 @@ struct ReplacedLogTests {
     #expect(try openFilesCount(below: "\(bench.path)/\(Workbench.partition(0))") == 0)
   }
 
+  @Test("a log whose write a full disk has refused closes its files when it rests")
+  func refusedWrite() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    _ = try await log.append([batch()])
+    let full = Fault(.full, "\(bench.path)/*.log", calls: faulty_write)
+    await #expect(throws: LogFailure.self) { try await log.append([batch()]) }
+    full.end()
+    try await until("no open files") {
+      try await log.get { $0.rest() }
+      return try openFilesCount(below: "\(bench.path)/\(Workbench.partition(0))") == 0
+    }
+  }
+
   @Test("a log that is abandoned syncs nothing, answers those who wait, and keeps no file open")
   func abandoned() async throws {
     let bench = try Workbench()

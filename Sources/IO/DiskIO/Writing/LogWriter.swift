@@ -291,6 +291,7 @@ final class LogWriter: @unchecked Sendable {
     guard let run = run.take() else { return }
     (hasWritten, isSyncBegun) = (true, false)
     var written = 0
+    let unsyncedBefore = unsynced
     do throws(LogFailure) {
       let file = try records(of: run.start.segment)
       // The size is asked for each time, because a single write would hide that the file was shortened.
@@ -300,7 +301,12 @@ final class LogWriter: @unchecked Sendable {
       recent?.append(run.piece(of: files.partition, in: file))
       try run.write(to: file, past: directIOBuffer, of: files) { written += $0 }
     } catch {
-      if let end = run.end(within: written) { outcomes.append(.init(event: .written(end), generation: run.generation)) }
+      if let end = run.end(within: written) {
+        outcomes.append(.init(event: .written(end), generation: run.generation))
+      } else {
+        // The log has nothing to ask a sync for, which alone would let go of the file.
+        unsynced = unsyncedBefore
+      }
       fail(error, run.generation)
       return
     }
