@@ -153,7 +153,10 @@ final class Cluster: Sendable {
         throw failure.reason == .deadlineExceeded && previous?.reason == .unavailable ? previous! : failure
       }
       previous = failure
-      link.execute { $0.willRetry(after: failure) }
+      link.execute { link in
+        link.willRetry(after: failure)
+        if failure.reason == .unavailable || failure.reason == .deadlineExceeded { link.refreshNodes() }
+      }
       if delay > .zero { try await Task.sleep(for: delay) }
     }
   }

@@ -215,6 +215,9 @@ final class ClusterLink {
     topics.resolve(topic, completion)
   }
 
+  /// Looks up where the known nodes are now. Nothing else tells a client that watches no topic.
+  func refreshNodes() { if !cache.nodes.isEmpty { topics.askForNodes() } }
+
   /// Looks up the topic's current leaders, at a limited rate.
   func refresh(_ topic: String) {
     guard !isClosed else { return }

@@ -53,6 +53,8 @@ struct MetadataCache {
     var nodes: [Node] = []
     /// What the update is based on; nil if unknown.
     var progress: Progress?
+    /// Empty if unknown.
+    var clusterID = ""
   }
 
   /// A change to the cached metadata.
@@ -66,6 +68,7 @@ struct MetadataCache {
   private(set) var nodes: [Node] = []
   /// Incremented with each change.
   private(set) var version = 0
+  private var clusterID = ""
   private var nodesProgress = Progress.unknown
   /// The IDs of deleted topics, which lagging nodes may still report, with the progress of the node that saw the
   /// deletion. A node ahead of it wins: a backup may have brought the topic back.
@@ -79,6 +82,11 @@ struct MetadataCache {
   /// Applies an update and returns the resulting changes.
   mutating func apply(_ update: Update) -> [Change] {
     var changes: [Change] = []
+    if !update.clusterID.isEmpty, update.clusterID != clusterID {
+      // A cluster that has been created anew counts from the beginning.
+      if !clusterID.isEmpty { (learnedAt, gone) = ([:], [:]) }
+      clusterID = update.clusterID
+    }
     if !update.nodes.isEmpty, update.progress ?? nodesProgress >= nodesProgress {
       nodesProgress = update.progress ?? nodesProgress
       let sorted = update.nodes.sorted { ($0.role.rawValue, $0.id) < ($1.role.rawValue, $1.id) }
@@ -104,6 +112,9 @@ struct MetadataCache {
     func active(_ nodes: [Node]) -> Set<[Int32]> { Set(nodes.filter(\.isActive).map { [$0.role.rawValue, $0.id] }) }
     return update.progress ?? nodesProgress > nodesProgress && active(update.nodes) != active(nodes)
   }
+
+  /// True if the topic is known from a node that was further than `progress`.
+  func isNewer(_ topic: String, than progress: Progress) -> Bool { learnedAt[topic].map { $0 > progress } ?? false }
 
   /// Removes a topic that a node does not know. That node may be behind, so the topic may return.
   mutating func drop(_ topic: String) {

@@ -85,26 +85,34 @@ final class TopicLookup {
     link.channel(node).unary(
       NewswireV1.Metadata.describeTopics, request, options: CallOptions(timeout: .seconds(5))
     ) { result in
-      if case .failure = result { me.value.link.replaceInformant(node) }
-      me.value.lookup.answered(topic, result)
+      me.value.lookup.answered(topic, by: node, result)
     }
   }
 
-  private func answered(_ topic: String, _ result: Result<Response<NewswireV1.DescribeTopicsResponse>, Status>) {
+  private func answered(
+    _ topic: String, by node: NodeAddress, _ result: Result<Response<NewswireV1.DescribeTopicsResponse>, Status>
+  ) {
     asked.remove(topic)
     switch result {
     case .success(let response):
+      let update = MetadataCache.Update(response.message)
       if let refusal = response.message.topics.first(where: { $0.topic == topic })?.error {
+        // The node has not heard of the topic yet, and may be cut off. It must not end the topic's readers.
+        if let progress = update.progress, link.cache.isNewer(topic, than: progress) {
+          return link.replaceInformant(node)
+        }
         failed(topic, NewswireError(refusal))
       } else {
         attempts = 0
-        link.apply(.init(response.message))
+        link.apply(update)
         guard waiting[topic] != nil else { return }
         if link.cache.nodes.isEmpty { return askForNodes() }
         // The node is behind, and has described a topic that is known to be deleted.
         failed(topic, NewswireError(.unknownTopic, "topic \(topic) has been deleted"))
       }
-    case .failure(let status): failed(topic, NewswireError(status))
+    case .failure(let status):
+      link.replaceInformant(node)
+      failed(topic, NewswireError(status))
     }
   }
 
@@ -126,7 +134,8 @@ final class TopicLookup {
     again { $0.ask(for: topic) }
   }
 
-  private func askForNodes() {
+  /// Looks up the cluster's nodes, unless that is under way.
+  func askForNodes() {
     guard !isAskingForNodes, !link.isClosed else { return }
     isAskingForNodes = true
     let me = LoopBound((lookup: self, link: link), on: link.loop)

@@ -82,7 +82,7 @@ extension MetadataCache.Update {
       topics: answer.topics.compactMap { MetadataCache.Topic($0) },
       deleted: answer.deletedTopics.compactMap { TopicID(bytes: $0.topicID) },
       nodes: answer.nodes.compactMap { MetadataCache.Node($0) },
-      progress: .init(recoveryEpoch: answer.recoveryEpoch, offset: answer.metadataOffset))
+      progress: .init(recoveryEpoch: answer.recoveryEpoch, offset: answer.metadataOffset), clusterID: answer.clusterID)
   }
 
   init(_ answer: NewswireV1.DescribeClusterResponse) {

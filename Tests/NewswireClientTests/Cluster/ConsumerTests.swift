@@ -332,6 +332,37 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("a node that is behind does not end the reading of a topic that it has not heard of")
+  func cutOffInformant() async throws {
+    let (cluster, client) = try await filled(1, brokers: 3)
+    cluster.state.withLock { $0.cutOff = [2] }
+    var records = client.consumer().records("t").makeAsyncIterator()
+    #expect(try await records.next()?.offset == 0)
+    await cluster.stop(1)
+    // Longer than a topic may be unknown.
+    try await Task.sleep(for: .seconds(2))
+    cluster.lead("t", 0, by: 3)
+    try await client.producer().send(ProducerRecord(topic: "t", value: "later"))
+    #expect(try await records.next()?.offset == 1)
+    await client.close()
+    await cluster.stop()
+  }
+
+  @Test("a client that only administers finds a node at its new address")
+  func movedNode() async throws {
+    let cluster = try await FakeCluster(brokers: 2)
+    let client = try cluster.client { $0.requestTimeout = .seconds(10) }
+    // It still answers, but is not listed as a coordinator.
+    cluster.state.withLock { $0.addresses[2] = nil }
+    try await client.admin.createTopic("a")
+    await cluster.stop(1)
+    cluster.state.withLock { $0.addresses[1] = nil }
+    try await cluster.start(1)
+    try await client.admin.createTopic("b")
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("a shift of offsets whose answer is lost is not repeated")
   func shift() async throws {
     let (cluster, client) = try await filled(1)

@@ -44,6 +44,8 @@ final class FakeCluster: Sendable {
     var groups: [String: FakeGroup] = [:]
     var addresses: [Int32: SocketAddress] = [:]
     var version: Int64 = 1
+    /// Brokers that have been cut off from the cluster since before its first topic.
+    var cutOff: Set<Int32> = []
     var faults: [Fault] = []
     var producerIDs: Int64 = 0
     /// Batches that are larger are refused.

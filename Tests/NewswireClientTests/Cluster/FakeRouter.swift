@@ -26,15 +26,20 @@ extension FakeCluster {
     }
     router.unary(NewswireV1.Metadata.describeTopics) { [self] request, _ in
       if request.topics.isEmpty { return .init(topics: topics(nil)) }
+      let (version, isCutOff) = state.withLock { ($0.version, $0.cutOff.contains(id)) }
+      if isCutOff {
+        let error = NewswireV1.ErrorDetail(code: 5, reason: "UNKNOWN_TOPIC", message: "there is no such topic")
+        return .init(topics: request.topics.map { .init(topic: $0.topic, error: error) }, metadataOffset: 1)
+      }
       let found = topics(request.topics.map(\.topic))
       guard found.count == request.topics.count else { throw refusal(.unknownTopic) }
-      return .init(topics: found)
+      return .init(topics: found, metadataOffset: version)
     }
     router.serverStreaming(NewswireV1.Metadata.watchTopics) { [self] request, writer, _ in
       var seen: Int64 = -1
       while !Task.isCancelled {
         let version = state.withLock { $0.version }
-        if version != seen {
+        if version != seen, state.withLock({ !$0.cutOff.contains(id) }) {
           seen = version
           try await writer.write(
             .init(topics: topics(request.topics.map(\.topic)), nodes: nodes, complete: true, metadataOffset: version))

@@ -93,11 +93,11 @@ struct GroupCommitTests {
     let rig = try await Rig()
     rig.cluster.state.withLock { $0.groups["g"]!.holdsCommits = true }
     try await withThrowingDiscardingTaskGroup { [member = rig.member] group in
-      for _ in 0..<50_000 {
-        group.addTask { try await member.commit() }
+      // A few at a time, or other tests would wait behind them.
+      for _ in 0..<100 {
+        for _ in 0..<200 { group.addTask { try await member.commit() } }
+        _ = try await member.assignment
       }
-      // Tasks begin in order, so that nearly all commits are waiting by then.
-      _ = try await Task { try await member.assignment }.value
       rig.cluster.state.withLock { $0.groups["g"]!.holdsCommits = false }
     }
     #expect(rig.committed == 30)

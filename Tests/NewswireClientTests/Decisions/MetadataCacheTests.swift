@@ -30,6 +30,17 @@ struct MetadataCacheTests {
     #expect(cache.apply(.init(topics: [topic(one, (nil, 5), (3, 6))])) == [])
   }
 
+  @Test("a cluster that has been created anew is believed, although it is not as far as the old one")
+  func anotherCluster() {
+    var cache = MetadataCache()
+    _ = cache.apply(.init(topics: [topic(one, (1, 5))], progress: .init(offset: 5000), clusterID: "old"))
+    #expect(cache.isNewer("t", than: .init(offset: 30)))
+    #expect(cache.apply(.init(topics: [topic(two, (2, 0))], progress: .init(offset: 30), clusterID: "old")) == [])
+    _ = cache.apply(.init(progress: .init(offset: 20), clusterID: "new"))
+    #expect(!cache.isNewer("t", than: .init(offset: 20)))
+    #expect(cache.apply(.init(topics: [topic(two, (2, 0))], progress: .init(offset: 30))) == [.topic("t")])
+  }
+
   @Test("more partitions are added, and stay when an older picture has fewer")
   func morePartitions() {
     var cache = MetadataCache()
