@@ -1,4 +1,5 @@
 import NewswireClient
+import Synchronization
 import Testing
 
 @testable import NewswireCommands
@@ -107,6 +108,17 @@ struct ReplicaComparisonTests {
     let comparison = await compare([1: Replica(batches: Self.whole), 2: trimmed])
     #expect(comparison.findings == [1: .equal, 2: .equal])
     #expect(comparison.offsets == 20..<100)
+  }
+
+  @Test("a replica is not behind because records were deleted in the middle of its checksum")
+  func trimmedMeanwhile() async {
+    let early = Mutex([Replica(batches: Array(Self.whole.prefix(5))), Replica(batches: Self.whole)])
+    let trimmed = Replica(start: 40, batches: Array(Self.whole.dropFirst(20)))
+    var comparison = ReplicaComparison([1, 2], offsets: 0..<100) { _, offsets, bytes in
+      (early.withLock { $0.popLast() } ?? trimmed).sum(offsets, bytes)
+    }
+    await comparison.run()
+    #expect(comparison.findings == [1: .equal, 2: .equal])
   }
 
   @Test("a replica that cannot be asked is said to be absent, and the others are compared")

@@ -144,6 +144,8 @@ struct ReplicaComparison: Sendable {
       return
     }
     let same = await self.same(broker, measure, piece)
+    // Its checksum was cut short by a deletion of records.
+    guard same < piece.offsets.upperBound else { return }
     brokers.removeAll { $0 == broker }
     guard findings[broker] == nil else { return }
     if other.offsets.upperBound <= same {
@@ -153,8 +155,7 @@ struct ReplicaComparison: Sendable {
     }
   }
 
-  /// The offset up to which two replicas agree within `piece`, which contains a difference. Halves the piece down to
-  /// one batch.
+  /// The offset up to which two replicas agree within `piece`. Halves the piece down to one batch.
   private mutating func same(_ broker: Int32, _ measure: Int32, _ piece: LogChecksum) async -> Int64 {
     // A batch that compaction has just merged may begin before what is compared.
     var start = max(piece.offsets.lowerBound, offsets.lowerBound)
