@@ -38,6 +38,7 @@ def test_who_waits_is_told_why_and_may_give_up(cluster, topic, begin, newswire, 
     until("a word about the end", lambda: "press Ctrl-C again to give up" in said.read_text(), 30)
     producer.send_signal(signal.SIGINT)
     assert producer.wait(5) == 130
+    assert "not everything was finished" in said.read_text()
     os.kill(cluster.pid("broker-1"), signal.SIGCONT)
     assert newswire("produce", topic, stdin="b\n", seconds=60)[0] == 0
     until("the record", lambda: "b\n" in read.read_text(), 30)

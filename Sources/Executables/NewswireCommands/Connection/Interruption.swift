@@ -39,9 +39,11 @@ final class Interruption: Sendable {
       for number in [SIGINT, SIGTERM] {
         loop.onSignal(number) {
           let now = monotonicNow()
-          if let first, now - first >= Self.patience { _exit(Self.status) }
+          if let first, now - first >= Self.patience { Self.giveUp("at the second signal") }
           first = first ?? now
-          if number == SIGTERM { _ = self.loop.schedule(after: Self.endMax) { Self.giveUp() } }
+          if number == SIGTERM {
+            _ = self.loop.schedule(after: Self.endMax) { Self.giveUp("\(Self.endMax) after SIGTERM") }
+          }
           self.state.withLock { $0.isSignalled = true }
           self.interrupt()
         }
@@ -52,8 +54,10 @@ final class Interruption: Sendable {
     while read(descriptor, &byte, 1) < 0, errno == EINTR {}
   }
 
-  private static func giveUp() {
-    StandardStreams.warn("Ended \(endMax) after SIGTERM, although not everything was finished.")
+  private static func giveUp(_ when: String) {
+    // A full pipe may be the very reason.
+    var errors = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+    if poll(&errors, 1, 0) == 1 { StandardStreams.warn("Ended \(when), although not everything was finished.") }
     _exit(status)
   }
 

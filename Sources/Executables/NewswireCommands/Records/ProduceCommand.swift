@@ -82,6 +82,8 @@ enum ProduceCommand {
     var progress = Progress("written", beside: STDIN_FILENO)
     var bytes: Int64 = 0
     var failure: (any Error)?
+    // Reading the lines can be what waits, if the producer's buffer is full.
+    let notice = Task { await sayWhatIsLeft(after: interruption, acknowledgements) }
     do {
       while let line = try lines.next(), acknowledgements.error == nil {
         bytes += Int64(line.count)
@@ -93,14 +95,12 @@ enum ProduceCommand {
     } catch {
       failure = error
     }
-    let notice =
-      acknowledgements.error == nil ? Task { await sayWhatIsLeft(after: interruption, acknowledgements) } : nil
     do {
       try await producer.close()
     } catch {
       failure = failure ?? error
     }
-    notice?.cancel()
+    notice.cancel()
     progress.clear()
     if lines.unfinishedBytes > 0, acknowledgements.error == nil {
       StandardStreams.warn("The last line is incomplete; its \(lines.unfinishedBytes) bytes are not written.")
