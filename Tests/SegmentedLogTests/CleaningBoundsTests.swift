@@ -114,6 +114,22 @@ struct CleaningBoundsTests {
     #expect(copy.log.isHollow(cutAt: copy.log.cleaned.comparedEnd) && !copy.log.isHollow(cutAt: copy.log.logEndOffset))
   }
 
+  @Test("a copied mark does not go in the same pass as the value that its replica still has")
+  func copiedMark() throws {
+    let leader = try hostWithOldMark()
+    let copy = try CompactionTests.host(CompactionTests.configuration(deleteRetention: .seconds(10)))
+    try copy.append(keyed([("a", "1")]))
+    for batch in try leader.readBatches().dropFirst() { try copy.append(batch) }
+    for index in 0..<20 { try copy.append(keyed([("d", "\(index)")])) }
+    try copy.perform()
+    copy.now = leader.now
+    #expect(try copy.clean().count == 1)
+    #expect(try copy.readRecords().first == leader.readRecords().first)
+    copy.now = Timestamp(copy.now.rawValue + 10_001)
+    try copy.clean()
+    #expect(try #require(try copy.readRecords().first).offset > Offset(1))
+  }
+
   @Test("a segment without a mark that somebody needs since is not put in its place")
   func refusedSwap() throws {
     let host = try hostWithOldMark()

@@ -101,7 +101,7 @@ struct BatchCleaning {
     let header = batch.header
     var kept = KeptRecords()
     var hasMarks = false
-    let tombstonesMayGo = header.attributes.hasDeleteHorizon && header.baseTimestamp < plan.plannedAt
+    let tombstonesMayGo = ownHorizon(of: header).map { $0 < plan.plannedAt } ?? false
     var reader = RecordReader(records: records, header: header)
     while true {
       let start = reader.position
@@ -125,13 +125,19 @@ struct BatchCleaning {
     counts.removed += Int(header.recordsCount - kept.count)
     // A horizon lengthens every record's timestamp. Keep the tombstones rather than exceed the decompression limit.
     let sizeMax = kept.ranges.reduce(Int(kept.count) * Self.horizonBytesMax) { $0 + $1.count }
-    let canExpire = header.attributes.hasDeleteHorizon || sizeMax <= RecordBatchView.decompressedBytesMax
+    let canExpire = ownHorizon(of: header) != nil || sizeMax <= RecordBatchView.decompressedBytesMax
     let horizon =
       hasMarks && canExpire && header.nextOffset <= comparedEnd ? noteMarks(header, areLate: tombstonesMayGo) : nil
     if kept.count == 0 { return mustStay(header) ? .changed(try batch.emptied()) : .gone }
     guard kept.count < header.recordsCount || horizon != nil else { return .same }
     return .changed(
       try fitted(try batch.keeping(kept, of: records, deleteHorizon: horizon, compressor: codecs.compress)))
+  }
+
+  /// The batch's delete horizon, if an earlier pass over this replica has covered it. One that was copied from another
+  /// replica says nothing about when the older records of its keys were removed here.
+  private func ownHorizon(of header: RecordBatchHeader) -> Timestamp? {
+    header.attributes.hasDeleteHorizon && header.nextOffset <= plan.dirtyStart ? header.baseTimestamp : nil
   }
 
   /// Recompresses with zstd if the batch exceeds the message limit: its producer may have compressed it better.
@@ -156,7 +162,7 @@ struct BatchCleaning {
   /// Expired tombstones that remain only because of another replica are reconsidered after a short time.
   private mutating func noteMarks(_ header: RecordBatchHeader, areLate: Bool) -> Timestamp? {
     if areLate { hasLateMarks = true } else { hasOtherMarks = true }
-    let known = header.attributes.hasDeleteHorizon ? header.baseTimestamp : nil
+    let known = ownHorizon(of: header)
     let rest = areLate ? Self.lateMarksRest : plan.rules.deleteRetention
     let horizon = areLate ? nil : known
     let due = horizon ?? Timestamp(plan.plannedAt.rawValue &+ rest.milliseconds)
