@@ -176,6 +176,9 @@ final class ProduceOperation {
     isRepacking: Bool
   ) {
     let receivedBytes = request.batches.count
+    // Unlike batches, plain records have been copied out of the message that was counted.
+    let copiedBytes = request.records.sizeMax
+    CallContext.countAsReceived(copiedBytes)
     lane.heavyPlans.add(repacksTo: isRepacking ? topic.configuration.codec : nil, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
@@ -183,6 +186,7 @@ final class ProduceOperation {
         return writes
       }
     } completion: { plan in
+      CallContext.countAsReceived(-copiedBytes)
       guard !self.isAnswered else { return }
       switch plan {
       case .success(let writes):
