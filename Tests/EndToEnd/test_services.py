@@ -4,6 +4,7 @@ import grpc
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool
 
+from Harness.cluster import Cluster, until
 from Harness.stubs import broker, coordinator, groups, metadata
 from Interop import protos
 
@@ -30,6 +31,19 @@ def test_each_service_is_healthy_by_its_name(cluster, role):
         watch = health(cluster, role).Watch(ask(service), timeout=10)
         assert next(watch).status == SERVING
         watch.cancel()
+
+
+def test_watches_with_huge_requests_cannot_fill_a_nodes_memory(tmp_path):
+    with Cluster(tmp_path, "--brokers", "1", environment={"NEWSWIRE_LIMITS_RECEIVED_BYTES": "16MiB"}) as small:
+        watches = []
+        with pytest.raises(grpc.RpcError) as caught:
+            for _ in range(8):
+                watches.append(health(small, "broker").Watch(ask("a" * 4_000_000), timeout=60))
+                next(watches[-1])
+        assert caught.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED and len(watches) > 1
+        for watch in watches:
+            watch.cancel()
+        until("room", lambda: health(small, "broker").Check.future(ask("a" * 4_000_000)).code() != caught.value.code())
 
 
 @pytest.mark.parametrize("role", SERVICES)

@@ -80,19 +80,17 @@ extension Router {
     _ method: Method<Q, R>,
     _ body: @escaping @Sendable (RequestStream<Q>, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
-    add(method.path) { call in TaskReceiver<Q, R>(call, body) }
+    let takesOne = method.kind == .serverStreaming
+    add(method.path) { call in TaskReceiver<Q, R>(call, takesOne: takesOne, body) }
   }
 }
 
 extension RequestStream {
-  /// The single request. Throws if there is none or more than one.
+  /// The single request. Throws if there is none.
   fileprivate func only() async throws -> Request {
     var iterator = makeAsyncIterator()
     guard let request = try await iterator.next() else {
       throw Status(.internal, "no request message for a method that takes one")
-    }
-    guard try await iterator.next() == nil else {
-      throw Status(.internal, "more than one request message for a method that takes one")
     }
     return request
   }
@@ -100,16 +98,23 @@ extension RequestStream {
 
 /// Connects a streaming call to the task that handles it.
 private final class TaskReceiver<Request: Message, Response: Message>: CallReceiver {
+  /// A single request of this size counts towards the budget for as long as its call lasts, which may be for good.
+  private static var countedBytesMin: Int { 64 << 10 }
+
+  private let takesOne: Bool
+  /// The single request. It waits encoded until the caller has sent all, which is smaller and counts towards the budget.
+  private var single: ByteSlice?
   private let requests: RequestQueue<Request>
   private let writer: ResponseWriterCore
   private let call: ServerCall
   private var task: CallTasks.Handle?
 
   init(
-    _ call: ServerCall,
+    _ call: ServerCall, takesOne: Bool,
     _ body: @escaping @Sendable (RequestStream<Request>, ResponseWriter<Response>, CallContext) async throws -> Void
   ) {
     self.call = call
+    self.takesOne = takesOne
     let answer = ResponseMetadata()
     let context = call.context.answering(with: answer)
     let generation = call.generation
@@ -135,20 +140,34 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   }
 
   func messageReceived(_ message: ByteSlice) {
+    guard takesOne else { return pass(message) }
+    guard single != nil else { return single = message }
+    abort(Status(.internal, "more than one request message for a method that takes one"))
+  }
+
+  func halfClosed() {
+    if let message = single {
+      if message.count < Self.countedBytesMin { single = nil }
+      pass(message)
+    }
+    requests.finish()
+  }
+
+  private func pass(_ message: ByteSlice) {
     do throws(MessageError) {
       requests.append(try Request(decoding: message))
     } catch {
-      let status = Status(malformed: error)
-      call.abort(status, .failed(status))
+      abort(Status(malformed: error))
     }
   }
 
-  func halfClosed() { requests.finish() }
+  private func abort(_ status: Status) { call.abort(status, .failed(status)) }
+
   func writable() { writer.writable() }
 
   func closed(_ end: CallEnd) {
     if end != .finished { task?.cancel() }
-    task = nil
+    (task, single) = (nil, nil)
     let status = Status(end)
     requests.end(status)
     writer.close(status)
