@@ -133,9 +133,11 @@ final class PartitionReader {
         if let refusal = partition.state.divergence(of: leaderEpoch, before: offset, in: log.epochs) { throw refusal }
         partition.bounds(from: offset, mayFollow: readOptions.mayFollow) { completion($0.map { _ in make(offset) }) }
       case .timestamp(let time):
-        log.offset(atOrAfter: time, below: bounds.limit, unless: givenUp) { found in
+        // A follower may not have written all that is acknowledged, and only what it has is searched.
+        let limit = max(min(bounds.limit, log.writtenEndOffset), bounds.logStartOffset)
+        log.offset(atOrAfter: time, below: limit, unless: givenUp) { found in
           switch found {
-          case .success(let found): completion(.success(make(found?.offset ?? bounds.limit)))
+          case .success(let found): completion(.success(make(found?.offset ?? limit)))
           case .failure(let failure): completion(.failure(partition.report(failure)))
           }
         }
