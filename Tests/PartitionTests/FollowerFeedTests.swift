@@ -101,6 +101,18 @@ struct FollowerFeedTests {
     #expect(bench.turn().reads.map(\.from.rawValue) == [10])
   }
 
+  @Test("a backlog whose read was put off does not pass for growth, which the quota would not count")
+  func putOff() throws {
+    func readCount(afterPuttingOff: Bool) throws -> Int {
+      var bench = FeedBench(quota: 100)
+      bench.agree(a, end: 1000, catchingUp: true)
+      if afterPuttingOff { bench.handle(.sent(try #require(bench.turn().reads.first), bytes: 0, nextOffset: .zero)) }
+      bench.grow(a, to: 1000, catchingUp: true)
+      return bench.run(ends: [a: 1000]).reads.count
+    }
+    #expect(try readCount(afterPuttingOff: true) == readCount(afterPuttingOff: false))
+  }
+
   @Test("begins at the follower's end and goes on until its own")
   func fromTheEnd() throws {
     var bench = FeedBench()

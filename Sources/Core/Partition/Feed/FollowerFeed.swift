@@ -42,6 +42,8 @@ public struct FollowerFeed: Sendable {
     var told: FeedNews
     /// The number of records by which the log has grown and that have not yet been exempted from the quota.
     var grownBy: Int64 = 0
+    /// The furthest end of the log so far. That in `news` goes back after a read without batches.
+    var furthestEnd: Offset
     /// Bytes reserved for the current read.
     var reading: Int?
     var queue: Queue?
@@ -108,7 +110,10 @@ public struct FollowerFeed: Sendable {
   ) {
     drop(place)
     lastTurn += 1
-    store(Entry(turn: lastTurn, position: position, credit: credit, news: told, told: told, sentAt: now), for: place)
+    let entry = Entry(
+      turn: lastTurn, position: position, credit: credit, news: told, told: told, furthestEnd: told.writtenEndOffset,
+      sentAt: now)
+    store(entry, for: place)
   }
 
   private mutating func creditGiven(_ place: TopicPartition, _ bytes: Int) {
@@ -123,7 +128,8 @@ public struct FollowerFeed: Sendable {
 
   private mutating func grown(_ place: TopicPartition, _ news: FeedNews) {
     guard var entry = entries[place] else { return }
-    entry.grownBy += max(0, news.writtenEndOffset - entry.news.writtenEndOffset)
+    entry.grownBy += max(0, news.writtenEndOffset - entry.furthestEnd)
+    entry.furthestEnd = max(entry.furthestEnd, news.writtenEndOffset)
     if entry.news.isCatchingUp != news.isCatchingUp {
       entry.queue = nil
       catchUpInFlight += news.isCatchingUp ? entry.inFlight : -entry.inFlight
