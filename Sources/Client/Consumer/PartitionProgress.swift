@@ -45,6 +45,12 @@ final class PartitionProgress: Sendable {
   /// The ends of all cuts so far, in order.
   var cutEnds: [Int64] { cuts.withLock { $0.map(\.end) } }
 
+  /// Those of them beyond which records have been processed.
+  var passedCutEnds: [Int64] {
+    guard let epoch = processed?.leaderEpoch else { return [] }
+    return cuts.withLock { $0.prefix { $0.nextEpoch ?? .max <= epoch }.map(\.end) }
+  }
+
   /// Where the records that were served in `leaderEpoch` have been cut off since; nil if they have not.
   func end(of leaderEpoch: Int32) -> Int64? {
     cuts.withLock { $0.filter { leaderEpoch < $0.nextEpoch ?? .max }.map(\.end).min() }

@@ -82,7 +82,7 @@ public final class GroupConsumer: Sendable {
     }
   }
 
-  /// Commits this record and all earlier ones in its partition as processed.
+  /// Commits this record and all earlier ones in its partition as processed, as far as no unclean election has lost them.
   ///
   /// Throws `PARTITION_NOT_ASSIGNED` if the member has lost the partition since, even if it has it again.
   public func commit(through record: ConsumedRecord) async throws {

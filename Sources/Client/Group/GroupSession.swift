@@ -13,14 +13,16 @@ final class GroupSession {
     var leaderEpoch: Int32?
     /// The ID of the topic that was read; empty for whichever topic currently has the name.
     var topicID: [UInt8] = []
-    /// Where the log had been cut while the member read it, each time until this offset was to be committed.
+    /// The cuts of the log that this offset takes into account, by their ends.
     var cutEnds: [Int64] = []
 
     /// The offset in the log as its reader knows it by now. One that is lost would make the next member skip the
     /// records that replace it.
     func adjusted(to token: PartitionProgress) -> Offset {
+      // A bare number may be that of a lost record which the reader still had.
+      guard let leaderEpoch else { return Offset(next: next, topicID: token.topicID, cutEnds: token.passedCutEnds) }
       var offset = Offset(next: next, leaderEpoch: leaderEpoch, topicID: token.topicID, cutEnds: token.cutEnds)
-      if let end = leaderEpoch.flatMap(token.end), end < next { (offset.next, offset.leaderEpoch) = (end, nil) }
+      if let end = token.end(of: leaderEpoch), end < next { (offset.next, offset.leaderEpoch) = (end, nil) }
       return offset
     }
   }

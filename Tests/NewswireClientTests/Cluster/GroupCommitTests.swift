@@ -40,7 +40,7 @@ struct GroupCommitTests {
       try #require(try await member.records.first { $0.offset == offset })
     }
 
-    /// Cuts the log back to 10 records, and returns when the member reads on from there.
+    /// Cuts the log back to 10 records, and returns when the member has found itself beyond the end and starts over.
     func loseRecords() async throws {
       let opened = cluster.state.withLock { $0.consumeOpened }
       cluster.lose("t", 0, from: 10, knowsProducers: false)
@@ -58,7 +58,20 @@ struct GroupCommitTests {
     let rig = try await Rig()
     try await rig.loseRecords()
     try await rig.member.commit()
-    #expect(try #require(rig.committed) <= 10)
+    #expect(rig.committed == 0)
+    await rig.stop()
+  }
+
+  @Test("if a new leader says where the logs diverge, that is what is committed")
+  func diverged() async throws {
+    let rig = try await Rig()
+    await rig.cluster.stop(1)
+    rig.cluster.lose("t", 0, from: 10, knowsProducers: false)
+    _ = try rig.cluster.append("t", 0, rig.cluster.state.withLock { $0.topics["t"]!.logs[0].batches[0].bytes })
+    try await rig.cluster.start(1)
+    try await rig.read(until: 10)
+    try await rig.member.commit()
+    #expect(rig.committed == 10)
     await rig.stop()
   }
 
@@ -74,13 +87,14 @@ struct GroupCommitTests {
     await rig.stop()
   }
 
-  @Test("an offset that was given explicitly holds back later commits only until it is lost")
-  func explicitOffset() async throws {
+  @Test("an offset that was given explicitly holds back later commits only until it is lost", arguments: [false, true])
+  func explicitOffset(isGivenAgain: Bool) async throws {
     let rig = try await Rig()
     try await rig.member.commit([rig.place: 31])
     try await rig.member.commit()
     #expect(rig.committed == 31)
     try await rig.loseRecords()
+    if isGivenAgain { try await rig.member.commit([rig.place: 31]) }
     try await rig.write(5)
     try await rig.read(until: 14)
     try await rig.member.commit()
