@@ -757,7 +757,7 @@ extension NewswireV1 {
     /// the partition that a key goes to.
     ///
     /// Errors: UNKNOWN_TOPIC, PERMISSION_DENIED (an internal topic), INVALID_CONFIGURATION, INVALID_PARTITION_COUNT (fewer
-    /// than now), and for new partitions those of CreateTopics.
+    /// than now), for new partitions those of CreateTopics, and for a replication factor those of ReassignPartitions.
     public static let alterTopics = Method<NewswireV1.AlterTopicsRequest, NewswireV1.AlterTopicsResponse>(
       path: "/newswire.v1.Coordinator/AlterTopics", kind: .unary)
     /// Returns the configuration: each key's value, default, source and meaning.
