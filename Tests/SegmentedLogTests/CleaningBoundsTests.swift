@@ -130,6 +130,18 @@ struct CleaningBoundsTests {
     #expect(try #require(try copy.readRecords().first).offset > Offset(1))
   }
 
+  @Test("but its time does not begin anew where the values are gone already, as after a pass that was broken off")
+  func copiedMarkAlone() throws {
+    let leader = try hostWithOldMark()
+    let copy = try CompactionTests.host(CompactionTests.configuration(deleteRetention: .seconds(10)))
+    for batch in try leader.readBatches() { try copy.append(batch) }
+    for index in 0..<20 { try copy.append(keyed([("d", "\(index)")])) }
+    try copy.perform()
+    copy.now = leader.now
+    #expect(try copy.clean().count == 1)
+    #expect(try #require(try copy.readRecords().first).offset > Offset(1))
+  }
+
   @Test("a segment without a mark that somebody needs since is not put in its place")
   func refusedSwap() throws {
     let host = try hostWithOldMark()

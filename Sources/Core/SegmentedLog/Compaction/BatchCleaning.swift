@@ -57,6 +57,8 @@ struct BatchCleaning {
     var records = 0
     var removed = 0
   }
+  /// True once a record has been removed that is not the newest of its key.
+  private var hasRemovedOlder = false
 
   init(
     _ plan: CompactionPlan, keys: KeyMap, comparedEnd: Offset, touchedEnd: Offset, lasts: LastBatches,
@@ -101,14 +103,18 @@ struct BatchCleaning {
     let header = batch.header
     var kept = KeptRecords()
     var hasMarks = false
-    let tombstonesMayGo = ownHorizon(of: header).map { $0 < plan.plannedAt } ?? false
+    let known = validHorizon(of: header)
+    let tombstonesMayGo = known.map { $0 < plan.plannedAt } ?? false
     var reader = RecordReader(records: records, header: header)
     while true {
       let start = reader.position
       guard let record = try? reader.next() else { break }
       let offset = record.offset(in: header)
       if offset < comparedEnd {
-        guard isNewest(record, at: offset, in: records) else { continue }
+        guard isNewest(record, at: offset, in: records) else {
+          hasRemovedOlder = true
+          continue
+        }
         if record.value == nil {
           if tombstonesMayGo, plan.tombstonesEnd.map({ offset < $0 }) ?? true {
             tombstonesRemovedEnd = max(tombstonesRemovedEnd ?? .zero, offset + 1)
@@ -125,19 +131,20 @@ struct BatchCleaning {
     counts.removed += Int(header.recordsCount - kept.count)
     // A horizon lengthens every record's timestamp. Keep the tombstones rather than exceed the decompression limit.
     let sizeMax = kept.ranges.reduce(Int(kept.count) * Self.horizonBytesMax) { $0 + $1.count }
-    let canExpire = ownHorizon(of: header) != nil || sizeMax <= RecordBatchView.decompressedBytesMax
+    let canExpire = known != nil || sizeMax <= RecordBatchView.decompressedBytesMax
     let horizon =
-      hasMarks && canExpire && header.nextOffset <= comparedEnd ? noteMarks(header, areLate: tombstonesMayGo) : nil
+      hasMarks && canExpire && header.nextOffset <= comparedEnd ? noteMarks(known, areLate: tombstonesMayGo) : nil
     if kept.count == 0 { return mustStay(header) ? .changed(try batch.emptied()) : .gone }
     guard kept.count < header.recordsCount || horizon != nil else { return .same }
     return .changed(
       try fitted(try batch.keeping(kept, of: records, deleteHorizon: horizon, compressor: codecs.compress)))
   }
 
-  /// The batch's delete horizon, if an earlier pass over this replica has covered it. One that was copied from another
-  /// replica says nothing about when the older records of its keys were removed here.
-  private func ownHorizon(of header: RecordBatchHeader) -> Timestamp? {
-    header.attributes.hasDeleteHorizon && header.nextOffset <= plan.dirtyStart ? header.baseTimestamp : nil
+  /// The batch's delete horizon, unless this very pass may have removed older records of its keys. In the dirty range, it
+  /// may have been copied from a replica that did so long ago.
+  private func validHorizon(of header: RecordBatchHeader) -> Timestamp? {
+    let isValid = header.nextOffset <= plan.dirtyStart || !hasRemovedOlder
+    return header.attributes.hasDeleteHorizon && isValid ? header.baseTimestamp : nil
   }
 
   /// Recompresses with zstd if the batch exceeds the message limit: its producer may have compressed it better.
@@ -160,9 +167,8 @@ struct BatchCleaning {
   /// not have it yet.
   ///
   /// Expired tombstones that remain only because of another replica are reconsidered after a short time.
-  private mutating func noteMarks(_ header: RecordBatchHeader, areLate: Bool) -> Timestamp? {
+  private mutating func noteMarks(_ known: Timestamp?, areLate: Bool) -> Timestamp? {
     if areLate { hasLateMarks = true } else { hasOtherMarks = true }
-    let known = ownHorizon(of: header)
     let rest = areLate ? Self.lateMarksRest : plan.rules.deleteRetention
     let horizon = areLate ? nil : known
     let due = horizon ?? Timestamp(plan.plannedAt.rawValue &+ rest.milliseconds)
