@@ -142,8 +142,10 @@ def test_many_connections_with_large_calls_are_slowed_down_within_the_bound(tmp_
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
 
 
-def test_plain_records_that_wait_to_be_compressed_slow_their_writers_down(tmp_path):
+@pytest.mark.parametrize("acks", [broker.ACKS_ALL, broker.ACKS_NONE])
+def test_plain_records_that_wait_to_be_compressed_slow_their_writers_down(tmp_path, acks):
     message = request("written", 100, 10_000)
+    message.acks = acks
     with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
         cluster.create_topic("written", **{"compression.type": "gzip"})
         _, responses = nghttp.call(cluster, 1, "Produce", [message], 400)

@@ -134,8 +134,8 @@ final class ProduceOperation {
       deadline = arrived + patience
       waitingNumber = lane.await(self)
       try plan(request, topic)
-      // It keeps its memory for as long as followers or another leader take.
-      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none {
+      // It keeps its memory for as long as followers or another leader take, or until it has been planned.
+      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none || writes.isEmpty {
         context?.pauseWhileMemoryIsShort { [self] in isAwaited }
       }
     } catch {
