@@ -12,6 +12,7 @@ final class PartitionProgress: Sendable {
 
   private let offset = Atomic<Int64>(-1)
   private let epoch = Atomic<Int32>(0)
+  private let deliveredEpoch = Atomic<Int32>(-1)
   private let cuts = Mutex<[Cut]>([])
   private let revoked = Atomic<Bool>(false)
   private let announced = Atomic<Bool>(false)
@@ -45,9 +46,12 @@ final class PartitionProgress: Sendable {
   /// The ends of all cuts so far, in order.
   var cutEnds: [Int64] { cuts.withLock { $0.map(\.end) } }
 
-  /// Those of them beyond which records have been processed.
+  /// Notes that the reader has been given a batch that was served in `leaderEpoch`.
+  func noteDelivery(in leaderEpoch: Int32) { deliveredEpoch.store(leaderEpoch, ordering: .relaxed) }
+
+  /// The ends of the cuts after which the reader has been given records.
   var passedCutEnds: [Int64] {
-    guard let epoch = processed?.leaderEpoch else { return [] }
+    let epoch = deliveredEpoch.load(ordering: .relaxed)
     return cuts.withLock { $0.prefix { $0.nextEpoch ?? .max <= epoch }.map(\.end) }
   }
 

@@ -117,7 +117,9 @@ public final class GroupConsumer: Sendable {
       hasJoined.store(true, ordering: .relaxed)
       session.execute { $0.join() }
     }
-    return try await queue.next(for: reader)
+    let batch = try await queue.next(for: reader)
+    if let batch { batch.progress?.noteDelivery(in: batch.leaderEpoch) }
+    return batch
   }
 
   fileprivate func readerLeft(_ reader: ObjectIdentifier) { queue.readerLeft(reader) }

@@ -75,13 +75,17 @@ struct GroupCommitTests {
     await rig.stop()
   }
 
-  @Test("nor does such an offset replace the commit of a new record")
-  func newerCommit() async throws {
+  @Test("nor does such an offset replace the commit of a new record", arguments: [false, true])
+  func newerCommit(asNumber: Bool) async throws {
     let rig = try await Rig()
     try await rig.loseRecords()
     try await rig.write(5)
     let first = try #require(try await rig.member.records.first { $0.offset < 30 })
-    try await rig.member.commit(through: first)
+    if asNumber {
+      try await rig.member.commit([rig.place: first.offset + 1])
+    } else {
+      try await rig.member.commit(through: first)
+    }
     try await rig.member.commit()
     #expect(rig.committed == first.offset + 1)
     await rig.stop()
