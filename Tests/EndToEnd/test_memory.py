@@ -146,9 +146,10 @@ def test_many_connections_with_large_calls_are_slowed_down_within_the_bound(tmp_
 def test_plain_records_that_wait_to_be_compressed_slow_their_writers_down(tmp_path, acks):
     message = request("written", 100, 10_000)
     message.acks = acks
-    with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment={"NEWSWIRE_LIMITS_RECEIVED_BYTES": "64MiB"}) as cluster:
         cluster.create_topic("written", **{"compression.type": "gzip"})
         _, responses = nghttp.call(cluster, 1, "Produce", [message], 400)
         assert sum(map(is_written, responses)) == 400
         pid = cluster.pid("broker-1")
+        # If they counted in no budget, they would all be in memory at once.
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
