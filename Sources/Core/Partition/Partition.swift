@@ -316,6 +316,8 @@ public struct Partition: Sendable {
       giveUp(leadership.requests, unknownOutcome(refusal.message), &effects)
     }
     refuseDeletions(refusal, into: &effects)
+    // That of its last change of role may lie behind a cut since, and compaction would go beyond what is acknowledged.
+    watermarkBefore = knownWatermark
     role = .failed(refusal)
   }
 
