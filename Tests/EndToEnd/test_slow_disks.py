@@ -1,5 +1,6 @@
 """A disk that is slower than its writers, or stalls for some seconds, costs time and nothing else."""
 
+import contextlib
 import os
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -80,24 +81,27 @@ def test_thousands_of_readers_that_wait_for_a_log_do_not_keep_it_from_being_made
         assert all(len(call.result().partitions) == 10_000 for call in calls)
 
 
-def test_a_coordinator_whose_disk_stalls_for_longer_than_a_lease_fences_nobody(tmp_path):
+@contextlib.contextmanager
+def fencing_nobody(tmp_path):
+    """A cluster with short leases, and its coordinator's disk. Checks at the end that no leadership has changed."""
     disk = AilingDisk(tmp_path / "coordinator-1")
     environment = {"NEWSWIRE_BROKERS_LEASE": "2500ms", "NEWSWIRE_BROKERS_HEARTBEAT": "200ms", **disk.environment}
     with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
         cluster.create_topic("before")
         epoch = partitions(cluster, "before")[0].leader_epoch
-        disk.stall(4)
-        cluster.create_topic("meanwhile")
+        yield cluster, disk
         cluster.create_topic("afterwards")
         assert partitions(cluster, "before")[0].leader_epoch == epoch
 
 
+def test_a_coordinator_whose_disk_stalls_for_longer_than_a_lease_fences_nobody(tmp_path):
+    with fencing_nobody(tmp_path) as (cluster, disk):
+        disk.stall(4)
+        cluster.create_topic("meanwhile")
+
+
 def test_calls_that_wait_for_the_coordinators_disk_do_not_shut_out_heartbeats(tmp_path):
-    disk = AilingDisk(tmp_path / "coordinator-1")
-    environment = {"NEWSWIRE_BROKERS_LEASE": "2500ms", "NEWSWIRE_BROKERS_HEARTBEAT": "200ms", **disk.environment}
-    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=environment) as cluster:
-        cluster.create_topic("before")
-        epoch = partitions(cluster, "before")[0].leader_epoch
+    with fencing_nobody(tmp_path) as (cluster, disk):
         request = coordinator.CreateTopicsRequest(topics=[coordinator.NewTopic(name="tried")], validate_only=True)
 
         def is_full():
@@ -111,5 +115,3 @@ def test_calls_that_wait_for_the_coordinators_disk_do_not_shut_out_heartbeats(tm
         time.sleep(4)
         disk.work()
         creating.result()
-        cluster.create_topic("afterwards")
-        assert partitions(cluster, "before")[0].leader_epoch == epoch

@@ -114,16 +114,21 @@ struct CleaningBoundsTests {
     #expect(copy.log.isHollow(cutAt: copy.log.cleaned.comparedEnd) && !copy.log.isHollow(cutAt: copy.log.logEndOffset))
   }
 
-  @Test("a copied mark does not go in the same pass as the value that its replica still has")
-  func copiedMark() throws {
-    let leader = try hostWithOldMark()
+  /// A replica that has the batches `own`, has copied the rest from `leader`, and has been compacted once since.
+  private func cleanedCopy(of leader: SimulatedHost, after own: [[UInt8]] = []) throws -> SimulatedHost {
     let copy = try CompactionTests.host(CompactionTests.configuration(deleteRetention: .seconds(10)))
-    try copy.append(keyed([("a", "1")]))
-    for batch in try leader.readBatches().dropFirst() { try copy.append(batch) }
+    for batch in try own + leader.readBatches().dropFirst(own.count) { try copy.append(batch) }
     for index in 0..<20 { try copy.append(keyed([("d", "\(index)")])) }
     try copy.perform()
     copy.now = leader.now
     #expect(try copy.clean().count == 1)
+    return copy
+  }
+
+  @Test("a copied mark does not go in the same pass as the value that its replica still has")
+  func copiedMark() throws {
+    let leader = try hostWithOldMark()
+    let copy = try cleanedCopy(of: leader, after: [keyed([("a", "1")])])
     #expect(try copy.readRecords().first == leader.readRecords().first)
     copy.now = Timestamp(copy.now.rawValue + 10_001)
     try copy.clean()
@@ -132,13 +137,7 @@ struct CleaningBoundsTests {
 
   @Test("but its time does not begin anew where the values are gone already, as after a pass that was broken off")
   func copiedMarkAlone() throws {
-    let leader = try hostWithOldMark()
-    let copy = try CompactionTests.host(CompactionTests.configuration(deleteRetention: .seconds(10)))
-    for batch in try leader.readBatches() { try copy.append(batch) }
-    for index in 0..<20 { try copy.append(keyed([("d", "\(index)")])) }
-    try copy.perform()
-    copy.now = leader.now
-    #expect(try copy.clean().count == 1)
+    let copy = try cleanedCopy(of: hostWithOldMark())
     #expect(try #require(try copy.readRecords().first).offset > Offset(1))
   }
 
