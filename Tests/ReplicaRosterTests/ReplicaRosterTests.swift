@@ -74,6 +74,7 @@ private struct Host: DiskInventory {
     case .setAside(_, let folder): return "put aside \(folder.low)"
     case .delete(_, let folder, _): return "delete \(folder.low)"
     case .noteDamage(_, let found): damage = damage ?? found
+    case .renewDamage(_, let renewed): damage = renewed
     case .forgetDamage: damage = nil
     case .applied, .reportFailure: break
     }
@@ -190,6 +191,29 @@ struct ReplicaRosterTests {
     host.handle(.registered(BrokerEpoch(6)))
     #expect(host.handle(.damageNoted(place)) == [])
     #expect(try host.assign(first, inSync: false, registration: 6) == ["quarantine 1"])
+  }
+
+  @Test("a damaged log is not emptied in an epoch in which it has followed, as its leader counts on what it held")
+  func mendingAfterFollowing() throws {
+    var host = Host(copiesIn: first)
+    try host.assign(first)
+    host.damage = ReplicaDamage(rot.refusal("the log"), leaderEpoch: .zero, registration: BrokerEpoch(5))
+    #expect(try host.assign(first, epoch: 1) == ["update"])
+    #expect(host.damage?.found.leaderEpoch == LeaderEpoch(1), "so that the coordinator begins another")
+    #expect(try host.assign(first, inSync: false, epoch: 1) == ["update"])
+    #expect(try host.assign(first, inSync: false, epoch: 2) == ["quarantine 1"])
+  }
+
+  @Test("nor if its damage is noted only after it was told of that epoch, or of a new registration", arguments: [5, 6])
+  func mendingOfLateDamage(registration: Int64) throws {
+    var host = Host(copiesIn: first)
+    try host.assign(first, inSync: false)
+    host.handle(.registered(BrokerEpoch(registration)))
+    try host.assign(first, inSync: false, epoch: 1, registration: registration)
+    host.damage = ReplicaDamage(rot.refusal("the log"), leaderEpoch: .zero, registration: BrokerEpoch(5))
+    #expect(host.handle(.damageNoted(place)) == [])
+    #expect(host.damage?.found.leaderEpoch == LeaderEpoch(1))
+    #expect(try host.assign(first, inSync: false, epoch: 2, registration: registration) == ["quarantine 1"])
   }
 
   @Test("a full disk puts creation off")

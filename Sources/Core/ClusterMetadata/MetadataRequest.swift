@@ -162,7 +162,7 @@ public struct FolderHistory: Hashable, Sendable {
 public struct FoundDamage: Hashable, Sendable {
   /// How far the intact part of its log reaches.
   public var end: OffsetAndEpoch
-  /// The newest leader epoch that the broker knew at the time. Leaders of later epochs do not rely on the lost records.
+  /// The newest leader epoch in which the log has been in service. Leaders of later epochs do not rely on the lost records.
   public var leaderEpoch: LeaderEpoch
 
   /// Creates a report of damage found in `leaderEpoch`.

@@ -17,4 +17,17 @@ public struct ReplicaDamage: Sendable {
     found = FoundDamage(end: end, leaderEpoch: leaderEpoch)
     self.registration = registration
   }
+
+  /// The damage as if it had been found in `term`.
+  func dated(_ term: ReplicaTerm) -> ReplicaDamage {
+    ReplicaDamage(refusal, end: found.end, leaderEpoch: term.leaderEpoch, registration: term.registration)
+  }
+
+  var term: ReplicaTerm { ReplicaTerm(registration: registration, leaderEpoch: found.leaderEpoch) }
+}
+
+/// A leader epoch under one registration of the follower. For that long, a leader counts on all that the follower has held.
+struct ReplicaTerm: Equatable {
+  let registration: BrokerEpoch?
+  let leaderEpoch: LeaderEpoch
 }

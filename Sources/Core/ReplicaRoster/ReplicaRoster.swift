@@ -38,7 +38,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     switch event {
     case .registered(let epoch): registered(epoch, disks)
     case .metadataChanged(let image): follow(image, disks)
-    case .damageNoted(let place): if canRecreate(place, disks) { mend(place) }
+    case .damageNoted(let place): if canRecreate(place, disks) { mend(place) } else { renewDamage(of: place, disks) }
     case .opened(let place, let outcome): opened(place, outcome, disks)
     case .quarantined(let place, let outcome): quarantined(place, outcome, disks)
     case .removed(let place, let folder): removed(place, from: folder, disks)
@@ -111,6 +111,13 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     guard entry.stage == .serving else { return }
     noteIfMisplaced(assignment, in: entry.folder)
     effects.append(.update(assignment))
+    noteService(assignment, disks)
+  }
+
+  private mutating func noteService(_ assignment: ReplicaAssignment, _ disks: any DiskInventory) {
+    entries[assignment.place]?.served = ReplicaTerm(
+      registration: assignment.registration, leaderEpoch: assignment.state.leaderEpoch)
+    renewDamage(of: assignment.place, disks)
   }
 
   /// Makes a replica start over if it is not in the folder that the metadata names, whose failure or loss alone would
@@ -186,6 +193,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
       entries[place]?.stage = .serving
       effects.append(.serve(log, assignment, folder: entry.folder))
       noteIfMisplaced(assignment, in: entry.folder)
+      noteService(assignment, disks)
     case .failure(let failure):
       fail(place, in: entry.folder, failure)
       guard failure.reason == .dataCorrupt else { return }
@@ -213,13 +221,23 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   // MARK: Replicas are mended
 
   /// True if the replica is damaged and nobody counts on its old contents any more: it is neither in sync nor eligible
-  /// to lead, and that was decided in a later leader epoch or under a later registration than the damage.
+  /// to lead, and that was decided in a later leader epoch or under a later registration than the damage, and than
+  /// the log's last service.
   private func canRecreate(_ place: TopicPartition, _ disks: any DiskInventory) -> Bool {
-    guard let damage = disks.damage(of: place), entries[place]?.isQuiescent == true,
+    guard let damage = disks.damage(of: place), let entry = entries[place], entry.isQuiescent,
       let state = applied?.partition(place)
     else { return false }
+    let last = entry.served ?? damage.term
     return state.leader != nil && state.leader != id && !state.members.contains(id)
-      && (state.leaderEpoch > damage.found.leaderEpoch || damage.registration != registration)
+      && (state.leaderEpoch > last.leaderEpoch || last.registration != registration)
+  }
+
+  /// Has the coordinator end the leader epoch in which a damaged log was last in service.
+  private mutating func renewDamage(of place: TopicPartition, _ disks: any DiskInventory) {
+    guard let damage = disks.damage(of: place), let served = entries[place]?.served, served != damage.term else {
+      return
+    }
+    effects.append(.renewDamage(place, damage.dated(served)))
   }
 
   /// Sets the damaged replica aside, to restart with an empty log.
@@ -267,7 +285,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   /// The replica may have been assigned to this broker again in the meantime.
   private mutating func removed(_ place: TopicPartition, from folder: UUID128, _ disks: any DiskInventory) {
     clearing[place]?.remove(folder)
-    guard clearing[place]?.isEmpty ?? (entries[place] == Entry(stage: .deleting, folder: folder)) else { return }
+    let isDeleted = entries[place].map { $0.stage == .deleting && $0.folder == folder } ?? false
+    guard clearing[place]?.isEmpty ?? isDeleted else { return }
     (entries[place], clearing[place]) = (nil, nil)
     effects.append(.forgetDamage(place))
     if applied?.partition(place)?.hasReplica(on: id) == true { assign(place, disks) }
@@ -275,7 +294,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
 }
 
 /// Where a replica is, and what is being done with it.
-private struct Entry: Equatable {
+private struct Entry {
   enum Stage {
     /// Being created or opened. Metadata that arrives in the meantime is applied afterwards.
     case opening
@@ -291,6 +310,8 @@ private struct Entry: Equatable {
 
   var stage: Stage
   let folder: UUID128
+  /// The latest term in which the log has been in service; nil if it never was.
+  var served: ReplicaTerm?
 
   /// True if no outcome of an effect is awaited.
   var isQuiescent: Bool { stage == .serving || stage == .failed }

@@ -51,6 +51,8 @@ extension ReplicaRoster {
     case noteMisplaced(ReplicaAssignment, Refusal)
     /// Note damage, unless the replica has some already, and report it to the coordinator.
     case noteDamage(TopicPartition, ReplicaDamage)
+    /// Report this instead of the damage noted, because the log has been in service in a later leader epoch.
+    case renewDamage(TopicPartition, ReplicaDamage)
     /// Stop reporting a replica's damage.
     case forgetDamage(TopicPartition)
     /// Come back to a replica later.

@@ -94,6 +94,7 @@ final class SimulatedDirectory: DiskInventory {
     case .reportLoss(let place): world.trace(place, "broker \(broker.id) misses its replica, and begins empty")
     case .noteMisplaced(let assignment, let refusal): replicas[assignment.place]?.misplaced(refusal, assignment)
     case .noteDamage(let place, let damage): report(damage, of: place)
+    case .renewDamage(let place, let damage): damages[place] = damage
     case .forgetDamage(let place): damages[place] = nil
     case .retry(let place, let pause): world.after(pause, broker) { [self] in handle(.retryDue(place)) }
     case .quarantine(let place, let folder):

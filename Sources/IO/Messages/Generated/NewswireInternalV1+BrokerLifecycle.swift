@@ -120,7 +120,7 @@ extension NewswireInternalV1 {
     public var lastEpoch: Int32 = 0
     /// The end of the remaining log, exclusive.
     public var endOffset: Int64 = 0
-    /// The newest leader epoch that the broker knew when it found the damage. The replica starts over in a later one, in
+    /// The newest leader epoch in which the damaged log has been in service. The replica starts over in a later one, in
     /// which no leader relies on the lost records.
     public var leaderEpoch: Int32 = 0
 

@@ -144,6 +144,9 @@ final class DiskHealth: Sendable {
     tellChanged()
   }
 
+  /// Replaces the damage that has been noted. The next heartbeat reports it.
+  func renew(_ place: TopicPartition, _ damage: ReplicaDamage) { state.withLock { $0.damaged[place] = damage } }
+
   /// Clears the damage, because the replica starts over or has been removed.
   func forget(_ place: TopicPartition) { _ = state.withLock { $0.damaged.removeValue(forKey: place) } }
 

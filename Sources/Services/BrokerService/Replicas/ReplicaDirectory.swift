@@ -103,6 +103,7 @@ final class ReplicaDirectory: DiskInventory {
         $0.replica(of: assignment.place)?.misplaced(refusal, in: assignment.state)
       }
     case .noteDamage(let place, let damage): health.damaged(place, damage)
+    case .renewDamage(let place, let damage): health.renew(place, damage)
     case .forgetDamage(let place): health.forget(place)
     case .retry(let place, let pause): _ = loop.schedule(after: pause) { [weak self] in self?.handle(.retryDue(place)) }
     case .quarantine(let place, let folder):
