@@ -21,7 +21,6 @@ struct CheckersTests {
     let short = ShortenedFailure(report, of: plan, runsMax: 20) { ReadsToTheEnd() }
     #expect(short.report.violation?.invariant == report.violation?.invariant)
     #expect(short.report.faults.count <= report.faults.count)
-    #expect(short.trace.count <= ShortenedFailure.traceCount)
     #expect(short.trace.last?.contains("VIOLATION") == true)
     #expect(short.runs <= 20)
   }

@@ -6,11 +6,8 @@ public struct ShortenedFailure: Sendable {
   public let report: HistoryReport
   /// How many runs the search took.
   public let runs: Int
-  /// The latest events of the partition concerned, or of all partitions if there is none.
+  /// The events of the partition concerned, or of all partitions if there is none.
   public let trace: [String]
-
-  /// The maximum number of events in `trace`.
-  public static let traceCount = 100
 }
 
 extension ShortenedFailure {
@@ -32,9 +29,7 @@ extension ShortenedFailure {
     _ = history.run()
     let place = search.best.violation?.partition
     let traces = history.traces
-    trace = Array(
-      (place.flatMap { traces[$0] } ?? traces.keys.sorted().flatMap { traces[$0] ?? [] }.sorted())
-        .suffix(Self.traceCount))
+    trace = place.flatMap { traces[$0] } ?? traces.keys.sorted().flatMap { traces[$0] ?? [] }.sorted()
   }
 }
 

@@ -26,10 +26,9 @@ final class World {
   private(set) lazy var groupChecker = GroupChecker(self)
   var groupRecords = GroupRecordTable()
 
-  /// The latest events of each partition; empty unless the run is traced.
+  /// The events of each partition; empty unless the run is traced.
   private(set) var traces: [TopicPartition: [String]] = [:]
   private let isTracing: Bool
-  private static let traceMax = 1000
 
   init(seed: UInt64, wiring: Wiring, isTracing: Bool) {
     random = Seeded(seed)
@@ -76,7 +75,6 @@ final class World {
   func trace(_ place: TopicPartition, _ words: @autoclosure () -> String) {
     guard isTracing else { return }
     traces[place, default: []].append("\(secondsText(now)) s  \(words())")
-    if traces[place, default: []].count > 2 * Self.traceMax { traces[place]?.removeFirst(Self.traceMax) }
   }
 
   /// Records an event that concerns all partitions.

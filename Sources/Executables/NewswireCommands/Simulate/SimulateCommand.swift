@@ -19,6 +19,8 @@ enum SimulateCommand {
     "faults", FaultList.kind, default: "all", help: "faults to inject: all, none, or a comma-separated list")
   private static let jobs = CommandOption(
     "jobs", short: "j", .integer(1...256), default: "1", help: "number of histories run in parallel")
+  private static let events = CommandOption(
+    "events", .integer(1...100_000_000), default: "100", help: "number of events shown that led to a violation")
 
   static let command = Command(
     "simulate", summary: "simulate clusters with faults and check that no data is lost",
@@ -31,10 +33,11 @@ enum SimulateCommand {
       At the first violation, the history is reduced as far as possible, and its faults and the partition's last \
       events are shown.
       """,
-    options: [seed, runs, minutes, nodes, partitions, faults, jobs, CommonOptions.output],
+    options: [seed, runs, minutes, nodes, partitions, faults, jobs, events, CommonOptions.output],
     examples: [
       .init("run 500 new histories", "newswire simulate --runs 500"),
       .init("repeat one of them", "newswire simulate --seed 4711 --runs 1"),
+      .init("see all that led to its violation", "newswire simulate --seed 4711 --runs 1 --events 1000000"),
       .init("run for an hour on two cores", "newswire simulate --minutes 60 --jobs 2"),
       .init("inject only crashes and network partitions", "newswire simulate --faults kill,power,cut --output json"),
     ],
@@ -50,7 +53,7 @@ enum SimulateCommand {
     if arguments.value(CommonOptions.output) == .table { StandardStreams.say("first seed \(first)") }
     let series = SimulationSeries(first: first, runs: runs, time: time, plan: plan)
     let outcome = await series.run(jobs: arguments.value(jobs))
-    let report = SimulationReport(first: first, outcome: outcome, plan: plan)
+    let report = SimulationReport(first: first, outcome: outcome, plan: plan, eventsMax: arguments.value(events))
     try arguments.show(text: report.text, json: report.json)
     return outcome.failure == nil ? 0 : 1
   }

@@ -8,11 +8,13 @@ struct SimulationReport {
   let plan: HistoryPlan
   /// The first failure, reduced as far as possible.
   private let failure: ShortenedFailure?
+  private let eventsMax: Int
 
-  init(first: UInt64, outcome: SimulationSeries.Outcome, plan: HistoryPlan) {
+  init(first: UInt64, outcome: SimulationSeries.Outcome, plan: HistoryPlan, eventsMax: Int) {
     self.first = first
     self.outcome = outcome
     self.plan = plan
+    self.eventsMax = eventsMax
     failure = outcome.failure.map { ShortenedFailure($0, of: plan) }
   }
 
@@ -47,7 +49,7 @@ struct SimulationReport {
     ]
     lines += failure.report.faults.map { "  \($0.line)" }
     lines += ["", "The last events of \(violation.partition.map { "partition \($0)" } ?? "all partitions"):"]
-    lines += failure.trace.map { "  \($0)" }
+    lines += failure.trace.suffix(eventsMax).map { "  \($0)" }
     lines += ["", "Reproduce it with: newswire simulate --seed \(original.seed) --runs 1\(planText)"]
     return lines.joined(separator: "\n") + "\n"
   }
@@ -88,7 +90,8 @@ struct SimulationReport {
       "seed": .integer(Int64(clamping: original.seed)), "invariant": .string(violation.invariant),
       "partition": JSON(violation.partition.map { "\($0)" }), "message": .string(violation.words),
       "faults": .array(failure.report.faults.map { .string($0.line) }),
-      "steps": .integer(Int64(clamping: failure.report.steps)), "trace": .array(failure.trace.map { .string($0) }),
+      "steps": .integer(Int64(clamping: failure.report.steps)), 
+      "trace": .array(failure.trace.suffix(eventsMax).map { .string($0) }),
     ]
   }
 }
