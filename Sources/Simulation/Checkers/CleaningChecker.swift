@@ -13,7 +13,7 @@ final class CleaningChecker {
     var start = Offset.zero
     /// Every record with the time of its commit, by offset. Those that the era began with count as old.
     var records: [(record: SimulatedLog.Record, at: Instant)] = []
-    /// The records that the era's first leader or a truncated replica lacked, maybe because of newer ones that were lost.
+    /// The records that the era's first leader or a follower lacked, maybe because of newer ones that were lost.
     var missing: Set<Offset> = []
     /// The end of the log that the era began with.
     var inheritedEnd = Offset.zero
@@ -128,11 +128,13 @@ final class CleaningChecker {
     }
   }
 
-  /// Excuses the records that a replica lacks because of newer ones that an unclean election cuts at `end`, if it does
-  /// not know those as acknowledged. It cannot tell that its log is incomplete then (docs/limits.md).
-  func truncating(_ storage: SimulatedLog, to end: Offset) {
+  /// Excuses the records that a replica lacks because of newer ones from `end` on that an unclean election has lost, if it
+  /// does not know those as acknowledged. It cannot tell that its log is incomplete then (docs/limits.md).
+  func keeps(_ storage: SimulatedLog, upTo end: Offset) {
     let era = world.eras.latest(storage.log.partition)
-    guard era.number > 0, end >= storage.log.highWatermark, let past = pasts[era] else { return }
+    guard let lastEpoch = storage.log.epochs.latest, world.eras[era.place, lastEpoch] != era,
+      end >= storage.log.highWatermark, let past = pasts[era]
+    else { return }
     let earlier = era.withEarlier.dropFirst().flatMap { pasts[$0]?.records ?? [] }
     let keys = Set(earlier.filter { $0.record.offset >= end }.map(\.record.key))
     let held = storage.batches.flatMap(SimulatedLog.records(of:)).map(\.offset)

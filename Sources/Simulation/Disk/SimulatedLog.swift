@@ -187,7 +187,7 @@ final class SimulatedLog {
           return restart(at: start, producers: log.producers.before(start), now: now, completion: completion)
         }
         let point = try log.truncationLookup(to: offset).perform(on: disk)
-        world.cleaningChecker.truncating(self, to: offset)
+        world.cleaningChecker.keeps(self, upTo: offset)
         log.truncate(to: point, into: &effects)
         while let last = batches.last, last.header.baseOffset >= log.logEndOffset { batches.removeLast() }
         ask()

@@ -189,6 +189,7 @@ final class BrokerReplica {
       broker.outlet(to: position.replica).asked(place, creditBytes: creditBytes)
       handle(.followerAsked(position))
     case .answer(let position, let answer):
+      if case .agreed = answer { world.cleaningChecker.keeps(storage, upTo: storage.log.logEndOffset) }
       if intake.answered(position, answer) { handle(.leaderAnswered(to: position, answer)) }
     case .holds(let member, let epoch, let held, let logStart, let creditBytes):
       handle(.followerHolds(member, leaderEpoch: epoch, held: held, logStart: logStart))
