@@ -85,6 +85,7 @@ struct FollowerFeedTests {
   private let a = place(0)
   private let b = place(1)
   private let c = place(2)
+  private let folder = UUID128(high: 0, low: 1)
 
   @Test("a read that stalls leaves its room in flight to others, and is still sent")
   func stalled() throws {
@@ -92,7 +93,7 @@ struct FollowerFeedTests {
     for place in [a, b, c] { bench.agree(place, end: 10, catchingUp: true) }
     let reads = bench.turn().reads
     try #require(reads.count == 2)
-    bench.handle(.stalled(reads[0]))
+    bench.handle(.stalled(reads[0], folder: folder))
     #expect(bench.turn().readPlaces == [2])
     #expect(bench.feed.awaits(reads[0]))
     bench.answer(reads[0], end: 10)
@@ -101,16 +102,35 @@ struct FollowerFeedTests {
     #expect(bench.turn().reads.map(\.from.rawValue) == [10])
   }
 
-  @Test("a backlog whose read was put off does not pass for growth, which the quota would not count")
+  @Test("a read that is put off is requested again when the last stalled one of its folder has ended")
   func putOff() throws {
-    func readCount(afterPuttingOff: Bool) throws -> Int {
-      var bench = FeedBench(quota: 100)
-      bench.agree(a, end: 1000, catchingUp: true)
-      if afterPuttingOff { bench.handle(.sent(try #require(bench.turn().reads.first), bytes: 0, nextOffset: .zero)) }
-      bench.grow(a, to: 1000, catchingUp: true)
-      return bench.run(ends: [a: 1000]).reads.count
-    }
-    #expect(try readCount(afterPuttingOff: true) == readCount(afterPuttingOff: false))
+    var bench = FeedBench()
+    for place in [a, b, c] { bench.agree(place, end: 10) }
+    let reads = bench.turn().reads
+    try #require(reads.count == 3)
+    for read in reads.prefix(2) { bench.handle(.stalled(read, folder: folder)) }
+    #expect(bench.feed.isStalled(folder) && !bench.feed.isStalled(UUID128(high: 0, low: 2)))
+    bench.handle(.putOff(reads[2], folder: folder))
+    bench.grow(c, to: 20)
+    bench.handle(.diskAnswered(reads[0], folder: folder))
+    #expect(bench.turn() == [])
+    bench.handle(.diskAnswered(reads[1], folder: folder))
+    #expect(bench.turn().reads == [reads[2]])
+    #expect(!bench.feed.isStalled(folder))
+  }
+
+  @Test("a stall outlasts its partition, and its end disturbs no later read")
+  func stallOfDropped() throws {
+    var bench = FeedBench()
+    for place in [a, b] { bench.agree(place, end: 10) }
+    let reads = bench.turn().reads
+    bench.handle(.stalled(reads[0], folder: folder))
+    bench.handle(.putOff(reads[1], folder: folder))
+    bench.handle(.dropped(a))
+    bench.agree(b, end: 10)
+    #expect(bench.turn().readPlaces == [1] && bench.feed.isStalled(folder))
+    bench.handle(.diskAnswered(reads[0], folder: folder))
+    #expect(bench.turn() == [])
   }
 
   @Test("begins at the follower's end and goes on until its own")

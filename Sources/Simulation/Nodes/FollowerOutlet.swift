@@ -123,11 +123,15 @@ final class FollowerOutlet {
     }
   }
 
-  /// Sends what was read. Occasionally it comes from the disk, which takes a while.
+  /// Sends what was read. Occasionally it comes from the disk, which takes a while, and rarely so long that it stalls.
   private func look(_ read: FeedRead) {
-    guard world.chance(0.05) else { return send(read) }
-    world.after(world.microseconds(100...5000), broker) { [self] in
-      if feed.awaits(read) { send(read) }
+    guard let folder = fed[read.place]?.replica.folder, world.chance(0.05) else { return send(read) }
+    guard !feed.isStalled(folder) else { return handle(.putOff(read, folder: folder)) }
+    let stalls = world.chance(0.02)
+    if stalls { handle(.stalled(read, folder: folder)) }
+    world.after(stalls ? world.milliseconds(20...200) : world.microseconds(100...5000), broker) { [self] in
+      handle(.diskAnswered(read, folder: folder))
+      send(read)
     }
   }
 

@@ -45,8 +45,12 @@ public enum FeedEvent: Hashable, Sendable {
   case dropped(TopicPartition)
   /// A read has been sent: `bytes` of batches, up to `nextOffset`. Zero if there were none.
   case sent(FeedRead, bytes: Int, nextOffset: Offset)
-  /// A read is taking long. It no longer counts as in flight until it is `sent`.
-  case stalled(FeedRead)
+  /// A read from this disk folder is taking long. It no longer counts as in flight until it is `sent`.
+  case stalled(FeedRead, folder: UUID128)
+  /// A read was not begun, because its folder is stalled. It is requested again once that is over.
+  case putOff(FeedRead, folder: UUID128)
+  /// The disk has answered a read, with or without success.
+  case diskAnswered(FeedRead, folder: UUID128)
   /// Decide what to send now. Sent after other events, and when a requested wake-up is due.
   case turnCame
 }

@@ -42,8 +42,6 @@ public struct FollowerFeed: Sendable {
     var told: FeedNews
     /// The number of records by which the log has grown and that have not yet been exempted from the quota.
     var grownBy: Int64 = 0
-    /// The furthest end of the log so far. That in `news` goes back after a read without batches.
-    var furthestEnd: Offset
     /// Bytes reserved for the current read.
     var reading: Int?
     var queue: Queue?
@@ -65,6 +63,13 @@ public struct FollowerFeed: Sendable {
     }
   }
 
+  /// A disk folder with reads that are taking long.
+  private struct Stall {
+    var reads: Set<FeedRead> = []
+    /// The reads that wait until all of those have ended.
+    var putOff: [TopicPartition: FeedRead] = [:]
+  }
+
   private let limits: Limits
   private var entries = PartitionMap<Entry>()
   private var live = TurnQueue()
@@ -79,6 +84,7 @@ public struct FollowerFeed: Sendable {
   /// The part of it that is for partitions that are catching up.
   private var catchUpInFlight = 0
   private var lastTurn: UInt64 = 0
+  private var stalls: [UUID128: Stall] = [:]
 
   /// Creates an empty feed.
   public init(_ limits: Limits = Limits()) { self.limits = limits }
@@ -87,6 +93,9 @@ public struct FollowerFeed: Sendable {
   public func awaits(_ read: FeedRead) -> Bool {
     entries[read.place].map { $0.turn == read.turn && $0.reading != nil } ?? false
   }
+
+  /// True if further reads from the folder's disk must be put off, as they would only pile up.
+  public func isStalled(_ folder: UUID128) -> Bool { stalls[folder] != nil }
 
   /// Handles an event and appends the resulting effects; only `turnCame` produces any.
   public mutating func handle(
@@ -98,7 +107,13 @@ public struct FollowerFeed: Sendable {
     case .grown(let place, let news): grown(place, news)
     case .dropped(let place): drop(place)
     case .sent(let read, let bytes, let nextOffset): sent(read, bytes, nextOffset, now, &quota)
-    case .stalled(let read): stalled(read, &quota)
+    case .stalled(let read, let folder):
+      stalls[folder, default: Stall()].reads.insert(read)
+      release(read, &quota)
+    case .putOff(let read, let folder):
+      stalls[folder]?.putOff[read.place] = read
+      release(read, &quota)
+    case .diskAnswered(let read, let folder): diskAnswered(read, folder)
     case .turnCame: takeTurns(now, &quota, into: &effects)
     }
   }
@@ -110,10 +125,7 @@ public struct FollowerFeed: Sendable {
   ) {
     drop(place)
     lastTurn += 1
-    let entry = Entry(
-      turn: lastTurn, position: position, credit: credit, news: told, told: told, furthestEnd: told.writtenEndOffset,
-      sentAt: now)
-    store(entry, for: place)
+    store(Entry(turn: lastTurn, position: position, credit: credit, news: told, told: told, sentAt: now), for: place)
   }
 
   private mutating func creditGiven(_ place: TopicPartition, _ bytes: Int) {
@@ -128,8 +140,7 @@ public struct FollowerFeed: Sendable {
 
   private mutating func grown(_ place: TopicPartition, _ news: FeedNews) {
     guard var entry = entries[place] else { return }
-    entry.grownBy += max(0, news.writtenEndOffset - entry.furthestEnd)
-    entry.furthestEnd = max(entry.furthestEnd, news.writtenEndOffset)
+    entry.grownBy += max(0, news.writtenEndOffset - entry.news.writtenEndOffset)
     if entry.news.isCatchingUp != news.isCatchingUp {
       entry.queue = nil
       catchUpInFlight += news.isCatchingUp ? entry.inFlight : -entry.inFlight
@@ -169,12 +180,24 @@ public struct FollowerFeed: Sendable {
     store(entry, for: read.place)
   }
 
-  private mutating func stalled(_ read: FeedRead, _ quota: inout ByteQuota) {
+  /// Gives back what is reserved for a read that remains open.
+  private mutating func release(_ read: FeedRead, _ quota: inout ByteQuota) {
     guard var entry = entries[read.place], entry.turn == read.turn, let reserved = entry.reading else { return }
     if entry.news.isCatchingUp { quota.giveBack(reserved) }
     count(-reserved, in: &entry)
     entry.reading = 0
     entries[read.place] = entry
+  }
+
+  private mutating func diskAnswered(_ read: FeedRead, _ folder: UUID128) {
+    stalls[folder]?.reads.remove(read)
+    guard let stall = stalls[folder], stall.reads.isEmpty else { return }
+    stalls[folder] = nil
+    for (place, read) in stall.putOff.sorted(by: { $0.key < $1.key }) {
+      guard awaits(read), var entry = entries[place] else { continue }
+      entry.reading = nil
+      store(entry, for: place)
+    }
   }
 
   /// Stores a changed entry, and queues the partition if it has batches or news to send.

@@ -25,13 +25,6 @@ final class FollowerFeeder {
     }
   }
 
-  /// A disk folder with reads that are taking long.
-  private struct Stall {
-    var reads: Set<FeedRead> = []
-    /// The partitions whose reads are put off until all of those have ended.
-    var waiting: Set<TopicPartition> = []
-  }
-
   private static let retryAfter = Duration.seconds(1)
   /// How long a read from one disk may keep those from others waiting for room in flight.
   private static let readPatience = Duration.seconds(2)
@@ -45,7 +38,6 @@ final class FollowerFeeder {
   private var fed = PartitionMap<Fed>()
   /// The divergence queries not answered yet.
   private var asking: [TopicPartition: DivergenceQuery] = [:]
-  private var stalls: [UUID128: Stall] = [:]
   private var effects: [FeedEffect] = []
   private var outgoing: [NewswireInternalV1.ReplicateResponse] = []
   private var timer: (timer: LoopTimer, at: Instant)?
@@ -189,15 +181,12 @@ final class FollowerFeeder {
   private func look(up search: BatchLookup, _ read: FeedRead) {
     guard let partition = fed[read.place]?.partition else { return }
     let folder = partition.folder
-    guard stalls[folder] == nil else {
-      stalls[folder]?.waiting.insert(read.place)
-      return handle(.sent(read, bytes: 0, nextOffset: read.from))
-    }
+    guard !feed.isStalled(folder) else { return handle(.putOff(read, folder: folder)) }
     let watch = lane.loop.schedule(after: Self.readPatience) { [weak self] in self?.stall(read, in: folder) }
     partition.log.look(up: search) { [weak self] result in
       watch.cancel()
       guard let self, !isOver else { return }
-      endStall(of: read, in: folder)
+      handle(.diskAnswered(read, folder: folder))
       switch result {
       case .success(let found?): send(found, read)
       case .success(nil): handle(.sent(read, bytes: 0, nextOffset: read.from))
@@ -209,16 +198,8 @@ final class FollowerFeeder {
 
   private func stall(_ read: FeedRead, in folder: UUID128) {
     guard !isOver else { return }
-    stalls[folder, default: Stall()].reads.insert(read)
-    handle(.stalled(read))
+    handle(.stalled(read, folder: folder))
     lane.replication.turnIsDue(self)
-  }
-
-  private func endStall(of read: FeedRead, in folder: UUID128) {
-    stalls[folder]?.reads.remove(read)
-    guard let stall = stalls[folder], stall.reads.isEmpty else { return }
-    stalls[folder] = nil
-    for place in stall.waiting.sorted() { if let fed = fed[place] { _ = grown(fed.partition) } }
   }
 
   private func send(_ found: LogRead, _ read: FeedRead) {
