@@ -166,6 +166,24 @@ struct LeadershipTests {
     #expect(try cluster.partitions("orders").first?.isr == ids(1, 3))
   }
 
+  @Test("a late copy of a refused proposal fails even if its member is fit again")
+  func lateCopyOfRefused() throws {
+    var cluster = try threeReplicas()
+    try joinISR(&cluster, leader: 1, isr: [1, 2])
+    let proposal = try change(cluster, isr: [1, 2, 3])
+    func report(_ faults: FolderFaults) throws {
+      let heartbeat = BrokerHeartbeat(
+        id: BrokerID(3), epoch: proposal.isr[2].epoch, appliedEndOffset: cluster.image.endOffset, wantsShutdown: false,
+        folderFaults: faults)
+      _ = try cluster.ask(.brokerHeartbeat(heartbeat))
+    }
+    try report(FolderFaults(failed: Set(try #require(cluster.image.broker(BrokerID(3))).registration.folders)))
+    #expect(try alter(&cluster, by: 1, proposal).refusal?.reason == .ineligibleReplica)
+    try report(FolderFaults())
+    #expect(try alter(&cluster, by: 1, proposal).refusal?.reason == .fencedPartitionEpoch)
+    #expect(try alter(&cluster, by: 1, try change(cluster, isr: [1, 2, 3])).refusal == nil)
+  }
+
   @Test("a proposal on an old state, by another broker, or with an unfit member is refused")
   func staleProposals() throws {
     var cluster = try threeReplicas()

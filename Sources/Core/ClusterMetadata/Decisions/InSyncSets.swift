@@ -38,7 +38,12 @@ extension Draft {
         try checkEligible(member, for: change.partition, state)
       } catch {
         newISR.removeAll { $0 == member.broker }
-        guard newISR.contains(where: { !state.isr.contains($0) }) else { throw error }
+        if newISR.contains(where: { !state.isr.contains($0) }) { continue }
+        // The leader stops waiting for those refused. A copy of its proposal that is still under way must fail too.
+        var fenced = state
+        fenced.epoch = state.epoch.next
+        put(fenced, at: change.partition)
+        throw error
       }
     }
     let changed = state.with(isr: newISR, in: circumstances(change.partition.topic, state))

@@ -109,7 +109,7 @@ final class InSyncProposals {
       let isr = result.inSyncReplicas.map { BrokerID($0) }
       onAnswer(asked.place, .decided(proposal.leaderEpoch, PartitionEpoch(result.partitionEpoch), isr))
     } else if result.reason == ErrorReason.ineligibleReplica.rawValue {
-      // The leader no longer waits for the refused followers. A copy of the proposal could still let them in.
+      // The refusal has ended the partition epoch, so a copy of the proposal would be in vain.
       if gathered[asked.place] == proposal { gathered[asked.place] = nil }
       onAnswer(asked.place, .refused(proposal))
     }
