@@ -232,6 +232,16 @@ struct FollowerTests {
     #expect(try bench.partition.bounds(from: Offset(10)).limit == Offset(8))
   }
 
+  @Test("but not from one among batches that it may fail to write, whose offsets would then pass for acknowledged")
+  func comesToLeadUnwritten() throws {
+    var bench = try Bench(["min.insync.replicas": "1"])
+    _ = try bench.receiveAsFollower(6)
+    _ = try bench.receive([(6, 4, 5)], epoch: 5, watermark: 10)
+    _ = bench.lead(6, isr: [1], replicas: 3)
+    _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(6, 6, 6)))
+    #expect(bench.partition.highWatermark == Offset(6))
+  }
+
   @Test("a full disk is given time before the leader is asked again")
   func fullDisk() throws {
     var bench = try Bench()

@@ -93,7 +93,8 @@ public struct Leadership: Sendable {
     replicationFactor = assignment.replicationFactor
     candidates = assignment.candidates
     self.own = own
-    self.highWatermark = min(max(highWatermark, log.logStartOffset), log.logEndOffset)
+    // After an unclean election, it may lie among batches that a full disk will yet refuse.
+    self.highWatermark = max(min(highWatermark, log.writtenEndOffset), log.logStartOffset)
     beganAt = now
     grewAt = now
   }
