@@ -201,21 +201,23 @@ lint: ## check the form of sources and scripts
 	@swift format lint --strict --configuration .swift-format $(SOURCES)
 	@for script in $(SCRIPTS); do bash -n $$script; done
 
+RELOCATE = sed 's|=/usr/bin/|=$(PREFIX)/bin/|; s| /etc/newswire| $(SYSCONFDIR)/newswire|'
+INSTALL_INPUT := install -m 0644 /dev/stdin
+
 .PHONY: install
 install: ## install programs, units, configuration and documents (DESTDIR, PREFIX, SYSCONFDIR)
 	@test -x $(BIN)/newswire || { echo "nothing is built yet: run 'make build' first" >&2; exit 1; }
 	install -d $(addprefix $(DESTDIR),$(INSTALLED_FOLDERS))
 	install -m 0755 $(addprefix $(BIN)/,$(PROGRAMS)) $(DESTDIR)$(PREFIX)/bin
 	for unit in deploy/systemd/*.service; do \
-	  sed 's|=/usr/bin/|=$(PREFIX)/bin/|; s| /etc/newswire/| $(SYSCONFDIR)/newswire/|' $$unit \
-	    >$(DESTDIR)$(PREFIX)/lib/systemd/system/$$(basename $$unit); \
+	  $(RELOCATE) $$unit | $(INSTALL_INPUT) $(DESTDIR)$(PREFIX)/lib/systemd/system/$$(basename $$unit); \
 	done
 	install -m 0644 deploy/systemd/sysusers.conf $(DESTDIR)$(PREFIX)/lib/sysusers.d/newswire.conf
-	install -m 0644 deploy/systemd/tmpfiles.conf $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/newswire.conf
+	$(RELOCATE) deploy/systemd/tmpfiles.conf | $(INSTALL_INPUT) $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/newswire.conf
 	install -m 0644 deploy/config/*.yaml $(DESTDIR)$(PREFIX)/share/doc/newswire/examples
 	for file in deploy/config/*.yaml; do \
 	  target=$(DESTDIR)$(SYSCONFDIR)/newswire/$$(basename $$file); \
-	  test -e $$target || install -m 0644 $$file $$target; \
+	  test -e $$target || $(RELOCATE) $$file | $(INSTALL_INPUT) $$target; \
 	done
 	install -m 0644 README.md ARCHITECTURE.md CHANGELOG.md LICENSE docs/operations.md $(DESTDIR)$(PREFIX)/share/doc/newswire
 	install -m 0644 Protos/newswire/v1/*.proto $(DESTDIR)$(PREFIX)/share/newswire/protos/newswire/v1

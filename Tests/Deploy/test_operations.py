@@ -185,3 +185,12 @@ def test_installing_again_and_uninstalling_leave_the_configuration_alone(tmp_pat
     make("uninstall")
     assert files() == {f"etc/newswire/{service}.yaml" for service in SERVICES}
     assert edited.read_text() == "mine"
+
+
+def test_another_folder_for_the_configuration_is_named_everywhere(tmp_path):
+    command = ["make", "--silent", "install", f"DESTDIR={tmp_path}", f"BIN={programs()}", "SYSCONFDIR=/opt/conf"]
+    subprocess.run(command, cwd=ROOT, capture_output=True, timeout=60, check=True)
+    files = [*tmp_path.glob("opt/conf/newswire/*.yaml"), *tmp_path.rglob("*.service"), tmp_path / "usr/lib/tmpfiles.d/newswire.conf"]
+    assert len(files) == 7
+    for text in (file.read_text() for file in files):
+        assert " /opt/conf/newswire" in text and "/etc/newswire" not in text
