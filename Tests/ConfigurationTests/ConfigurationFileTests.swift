@@ -1,3 +1,4 @@
+import Glibc
 import Testing
 
 @testable import Configuration
@@ -216,6 +217,20 @@ extension Configuration {
     } catch {
       #expect("\(error)" == "/nonexistent/b.yaml: cannot be read: No such file or directory")
     }
+  }
+
+  @Test("a pipe is read like a file")
+  func piped() throws {
+    var ends: [Int32] = [-1, -1]
+    try #require(pipe(&ends) == 0)
+    defer { close(ends[0]) }
+    let text = "unheard-of: 1\n"
+    write(ends[1], text, text.utf8.count)
+    close(ends[1])
+    let error = #expect(throws: ConfigurationError.self) {
+      try Keys.table.load(path: "/dev/fd/\(ends[0])", environment: [:])
+    }
+    #expect(error?.description.contains("unheard-of") == true)
   }
 
   @Test("a complaint of the service's own says where the value was set")

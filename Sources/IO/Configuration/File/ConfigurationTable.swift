@@ -58,7 +58,7 @@ public struct ConfigurationTable: Sendable {
     var bytes = [UInt8](repeating: 0, count: Self.fileBytesMax + 1)
     var count = 0
     while count < bytes.count {
-      let length = bytes.withUnsafeMutableBytes { pread(descriptor, $0.baseAddress! + count, $0.count - count, count) }
+      let length = bytes.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress! + count, $0.count - count) }
       if length < 0, errno == EINTR { continue }
       guard length >= 0 else { throw failure() }
       if length == 0 { break }
