@@ -313,6 +313,8 @@ def test_records_are_deleted_before_an_offset_a_time_or_the_end(newswire, topic)
     assert "ends at offset 0, before 2; nothing was deleted" in delete(topic, "--before", 2)
     assert "has partitions 0 to 2, not 3" in delete(topic + ":0,3", "--before", 2)
     assert "with --before" in delete(topic)
+    assert newswire("consume", topic, "--group", topic, "--until-end")[0] == 0
+    assert "is internal" in delete("__consumer_offsets", "--before", "end", "--dry-run")
     assert first_offsets(newswire, topic) == [0, 0, 0]
     assert delete(topic + ":0", "--before", 4) == [4]
     assert delete(topic, "--before", "60h") == [4, 3, 0] == first_offsets(newswire, topic)

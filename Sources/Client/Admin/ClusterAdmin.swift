@@ -1,4 +1,5 @@
 internal import Messages
+internal import Model
 
 extension Admin {
   /// The cluster's ID, its nodes and its active coordinator.
@@ -15,9 +16,19 @@ extension Admin {
   ///
   /// With `unclean`, gives leaderless partitions the most complete live replica as their leader. **Acknowledged records
   /// may be lost**, and the partitions must be named. With `validateOnly`, returns what would change without changing
-  /// it.
+  /// it. More than 10,000 partitions take several calls, of which earlier ones stand if a later one throws.
   public func electLeaders(
     _ partitions: [TopicPartition] = [], unclean: Bool = false, validateOnly: Bool = false
+  ) async throws -> [ItemResult<ElectedLeader>] {
+    var items: [ItemResult<ElectedLeader>] = []
+    for part in partitions.isEmpty ? [[]] : partitions.chunks(ofCount: 10_000) {
+      items += try await elect(part, unclean: unclean, validateOnly: validateOnly)
+    }
+    return items
+  }
+
+  private func elect(
+    _ partitions: ArraySlice<TopicPartition>, unclean: Bool, validateOnly: Bool
   ) async throws -> [ItemResult<ElectedLeader>] {
     let request = NewswireV1.ElectLeadersRequest(
       partitions: partitions.map { .init(topic: $0.topic, partition: $0.partition) },

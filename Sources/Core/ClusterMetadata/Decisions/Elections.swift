@@ -53,7 +53,8 @@ extension Draft {
     guard canLead(preferred, state) else {
       throw Refusal(
         .leaderNotAvailable,
-        "broker \(preferred), the preferred leader of \(name(place)), is not active and in sync")
+        "broker \(preferred), the preferred leader of \(name(place)), is not active and in sync, is being drained, "
+          + "or has a full disk")
     }
     if !validateOnly { put(state.after { $0.leader = preferred }, at: place) }
     return preferred

@@ -38,7 +38,11 @@ enum DeleteRecordsCommand {
     })
 
   private static func chosen(_ choice: TopicChoice, _ client: NewswireClient) async throws -> [TopicPartition] {
-    let all = try await client.admin.describeTopics([choice.topic]).flatMap(\.partitions).map(\.partition)
+    let topics = try await client.admin.describeTopics([choice.topic])
+    guard !topics.contains(where: \.isInternal) else {
+      throw CommandError("topic \(choice.topic) is internal: only compaction removes its records")
+    }
+    let all = topics.flatMap(\.partitions).map(\.partition)
     if let missing = choice.partitions.first(where: { $0 >= all.count }) {
       throw CommandError("topic \(choice.topic) has partitions 0 to \(all.count - 1), not \(missing)")
     }

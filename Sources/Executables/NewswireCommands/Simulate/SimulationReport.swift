@@ -90,7 +90,7 @@ struct SimulationReport {
       "seed": .integer(Int64(clamping: original.seed)), "invariant": .string(violation.invariant),
       "partition": JSON(violation.partition.map { "\($0)" }), "message": .string(violation.words),
       "faults": .array(failure.report.faults.map { .string($0.line) }),
-      "steps": .integer(Int64(clamping: failure.report.steps)), 
+      "steps": .integer(Int64(clamping: failure.report.steps)),
       "trace": .array(failure.trace.suffix(eventsMax).map { .string($0) }),
     ]
   }
