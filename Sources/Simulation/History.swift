@@ -17,6 +17,8 @@ public final class History {
   private var trimmers: [TrimmingClient] = []
   private var members: [GroupMemberClient] = []
   private let topic = TopicID(high: 7, low: 7)
+  private let offsetsTopic = TopicID(high: 8, low: 8)
+  private static let group = "readers"
 
   /// How long faults are injected.
   private static let faultsDuration = Duration.seconds(40)
@@ -82,6 +84,13 @@ public final class History {
 
   private var places: [TopicPartition] { keptPlaces + cleanedPlaces }
 
+  /// The partition that holds the group's records.
+  private var groupPlace: TopicPartition? {
+    cluster.coordinator?.image.groupShard(of: Self.group).map {
+      TopicPartition(topic: offsetsTopic, partition: $0.shard)
+    }
+  }
+
   /// One compacted topic and one with retention; their settings vary with the seed.
   private var cleanedTopics: [CreateTopics.NewTopic] {
     let rules = [
@@ -117,14 +126,15 @@ public final class History {
       }
     }
     guard plan.groupMembers > 0 else { return }
-    cluster.coordinator?.request(.ensureConsumerOffsets(TopicID(high: 8, low: 8))) { [world] answer in
+    cluster.coordinator?.request(.ensureConsumerOffsets(offsetsTopic)) { [world] answer in
       if case .failure(let refusal) = answer { world.violate("Progress", nil, "no shards: \(refusal.message)") }
     }
   }
 
   private func startClients() {
     let ids = cluster.machines.map(\.id)
-    let each = max(1, plan.batches / plan.partitions / 2)
+    // With fewer partitions, a producer's share would take longer than the run even with few faults.
+    let each = max(1, plan.batches / max(plan.partitions, 4) / 2)
     for (index, place) in places.enumerated() {
       for half in 0..<2 {
         producers.append(
@@ -139,7 +149,7 @@ public final class History {
       }
     }
     for index in 0..<plan.groupMembers {
-      guard let group = try? GroupID("readers"), let name = try? TopicName("news"),
+      guard let group = try? GroupID(Self.group), let name = try? TopicName("news"),
         let member = try? GroupMemberClient(2000 + index, group: group, topic: name, in: world)
       else { continue }
       members.append(member)
@@ -207,7 +217,9 @@ public final class History {
     for place in places {
       let end = world.checker.committedEnd(place)
       if place.topic == topic, !members.isEmpty, !members.contains(where: { $0.position(place) == end }) {
-        return (place, "no member of the group has read \(place) to its end \(end)")
+        let words = "no member of the group has read \(place) to its end \(end)"
+        guard let failure = members.lazy.compactMap(\.lastFailure).first else { return (place, words) }
+        return (groupPlace ?? place, "\(words): \(failure)")
       }
       guard let state = cluster.coordinator?.image.partition(place) else { return (place, "there is no coordinator") }
       if state.isr.count != state.replicas.count {

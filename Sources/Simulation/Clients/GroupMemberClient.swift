@@ -20,6 +20,8 @@ final class GroupMemberClient: Process {
   private var leaders: [TopicPartition: BrokerID] = [:]
   private var calls: UInt64 = 0
   private var isCalling = false
+  /// Why its latest call to the group's coordinator has failed; nil if it has not.
+  private(set) var lastFailure: String?
 
   init(_ index: Int, group: GroupID, topic: TopicName, in world: World) throws(Refusal) {
     self.world = world
@@ -76,8 +78,13 @@ final class GroupMemberClient: Process {
       shard.submit(request, from: own, number: number, reply)
     } completion: { [self] answer in
       isCalling = false
-      if answer == nil { self.owner = nil }
-      if case .failure(let refusal)? = answer, refusal.reason == .notGroupCoordinator { self.owner = nil }
+      switch answer {
+      case nil: (self.owner, lastFailure) = (nil, "no answer came")
+      case .failure(let refusal)?:
+        if refusal.reason == .notGroupCoordinator { self.owner = nil }
+        lastFailure = refusal.message
+      case .success?: lastFailure = nil
+      }
       completion(life == lives ? answer : nil)
     }
   }

@@ -261,6 +261,8 @@ final class FaultInjector {
 
   private func drain(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
     guard let coordinator = cluster.coordinator, coordinator.image.broker(machine.id) != nil else { return nil }
+    // The groups' records would shrink to a single replica, which no fault of a disk could then be allowed to hit.
+    guard coordinator.image.brokers.count(where: { !$0.isDraining && $0.id != machine.id }) >= 2 else { return nil }
     coordinator.request(.drainBroker(machine.id, isDraining: true, validateOnly: false)) { _ in }
     let duration = chance.milliseconds(500...10_000)
     world.after(duration, nil) { [unowned self] in endDrain(of: machine) }

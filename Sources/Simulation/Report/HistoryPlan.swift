@@ -6,7 +6,7 @@ public struct HistoryPlan: Hashable, Sendable {
   public var partitions = 4
   /// How many of them are cleaned: the first is compacted, the second has retention limits.
   public var cleanedPartitions = 2
-  /// How many batches are produced in total.
+  /// How many batches are produced in total, over four partitions or more.
   public var batches = 1000
   /// How many members the consumer group has; 0 disables groups.
   public var groupMembers = 3
