@@ -119,6 +119,19 @@ struct FollowerFeedTests {
     #expect(!bench.feed.isStalled(folder))
   }
 
+  @Test("news that a read would have carried goes out alone if that is put off")
+  func newsOfPutOff() throws {
+    var bench = FeedBench()
+    for place in [a, b] { bench.agree(place, end: 10) }
+    bench.grow(b, to: 10, watermark: 5)
+    bench.now = bench.now + .seconds(1)
+    let reads = bench.turn().reads
+    bench.handle(.stalled(reads[0], folder: folder))
+    bench.handle(.putOff(reads[1], folder: folder))
+    bench.now = bench.now + .seconds(1)
+    #expect(bench.turn().told == [1])
+  }
+
   @Test("a stall outlasts its partition, and its end disturbs no later read")
   func stallOfDropped() throws {
     var bench = FeedBench()

@@ -186,7 +186,7 @@ public struct FollowerFeed: Sendable {
     if entry.news.isCatchingUp { quota.giveBack(reserved) }
     count(-reserved, in: &entry)
     entry.reading = 0
-    entries[read.place] = entry
+    store(entry, for: read.place)
   }
 
   private mutating func diskAnswered(_ read: FeedRead, _ folder: UUID128) {
