@@ -173,6 +173,12 @@ def test_preferred_leaders_lead_again_when_asked_to(brokers, name):
     until("broker 2 leads", lambda: partitions(brokers, name)[0].leader_id == 2)
 
 
+def test_more_elections_than_one_call_takes(brokers, name):
+    create(brokers, name, [1, 2])
+    elected = command(brokers, "partitions", "elect", f"{name}:" + ",".join("0" * 10_001), "--output", "json")
+    assert len(json.loads(elected)) == 10_001
+
+
 def test_what_makes_no_sense_is_refused_in_plain_words(brokers, name):
     create(brokers, name, [1, 2])
     assert "brokers" in command(brokers, "partitions", "reassign", f"{name}:0=1,2,3,4,5,6,7,8", status=1)
