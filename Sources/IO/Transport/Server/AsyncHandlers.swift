@@ -89,9 +89,7 @@ extension RequestStream {
   /// The single request. Throws if there is none.
   fileprivate func only() async throws -> Request {
     var iterator = makeAsyncIterator()
-    guard let request = try await iterator.next() else {
-      throw Status(.internal, "no request message for a method that takes one")
-    }
+    guard let request = try await iterator.next() else { throw Status.missingRequest }
     return request
   }
 }
@@ -142,7 +140,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   func messageReceived(_ message: ByteSlice) {
     guard takesOne else { return pass(message) }
     guard single != nil else { return single = message }
-    abort(Status(.internal, "more than one request message for a method that takes one"))
+    abort(.secondRequest)
   }
 
   func halfClosed() {

@@ -307,7 +307,7 @@ extension ServerCall: HTTP2StreamHandler {
   private func take(_ message: ByteSlice) {
     switch phase {
     case .collecting(nil): phase = .collecting(message)
-    case .collecting: fail(Status(.internal, "more than one request message for a method that takes one"))
+    case .collecting: fail(.secondRequest)
     case .streaming(let receiver): receiver.messageReceived(message)
     case .running, .over: break
     }
@@ -348,7 +348,7 @@ extension ServerCall: HTTP2StreamHandler {
       guard case .unary(let handler)? = route?.action else { return }
       phase = .running
       handler(self, message)
-    case .collecting(nil): fail(Status(.internal, "no request message for a method that takes one"))
+    case .collecting(nil): fail(.missingRequest)
     case .streaming(let receiver): receiver.halfClosed()
     case .running, .over: break
     }

@@ -108,6 +108,11 @@ final class DecodingReceiver<Request: Message>: CallReceiver {
 }
 
 extension Status {
+  /// The status for a call that ends without the single request that its method takes.
+  public static let missingRequest = Status(.internal, "no request message for a method that takes one")
+  /// The status for a call that goes on after it.
+  public static let secondRequest = Status(.internal, "more than one request message for a method that takes one")
+
   /// The status for a request that cannot be decoded.
   init(malformed error: MessageError) {
     self.init(Refusal(.invalidRequest, "the request cannot be read: \(error.message)"))

@@ -48,9 +48,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
 
   func onMessage(_ request: NewswireV1.ConsumeRequest) {
     guard !isOver else { return }
-    guard !hasBegun else {
-      return finish(Status(.internal, "more than one request message for a method that takes one"))
-    }
+    guard !hasBegun else { return finish(.secondRequest) }
     hasBegun = true
     do throws(Refusal) {
       if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
@@ -86,7 +84,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
   }
 
   func onHalfClose() {
-    if !hasBegun { finish(Status(.internal, "no request message for a method that takes one")) }
+    if !hasBegun { finish(.missingRequest) }
   }
 
   func onWritable() { pump() }
