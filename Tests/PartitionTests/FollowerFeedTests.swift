@@ -119,6 +119,26 @@ struct FollowerFeedTests {
     #expect(!bench.feed.isStalled(folder))
   }
 
+  @Test("a backlog whose read was put off does not pass for growth, which the quota would not count")
+  func quotaOfPutOff() throws {
+    func readCount(afterPuttingOff: Bool) throws -> Int {
+      var bench = FeedBench(quota: 100)
+      bench.agree(b, end: 10)
+      bench.agree(a, end: 1000, catchingUp: true)
+      if afterPuttingOff {
+        let reads = bench.turn().reads
+        try #require(reads.map(\.place) == [b, a])
+        bench.handle(.stalled(reads[0], folder: folder))
+        bench.handle(.putOff(reads[1], folder: folder))
+        bench.handle(.diskAnswered(reads[0], folder: folder))
+      }
+      bench.handle(.dropped(b))
+      bench.grow(a, to: 1000, catchingUp: true)
+      return bench.run(ends: [a: 1000]).reads.count
+    }
+    #expect(try readCount(afterPuttingOff: true) == readCount(afterPuttingOff: false))
+  }
+
   @Test("news that a read would have carried goes out alone if that is put off")
   func newsOfPutOff() throws {
     var bench = FeedBench()
