@@ -42,7 +42,7 @@ public final class History {
       flush: seed % 7 == 6 && plan.brokers >= 3 ? .os : .disk, in: world)
   }
 
-  /// The latest events of each partition; empty unless the run is traced.
+  /// The events of each partition; empty unless the run is traced.
   public var traces: [TopicPartition: [String]] { world.traces }
 
   /// Runs to the end or to the first violation.

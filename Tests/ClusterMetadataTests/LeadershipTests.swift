@@ -171,15 +171,9 @@ struct LeadershipTests {
     var cluster = try threeReplicas()
     try joinISR(&cluster, leader: 1, isr: [1, 2])
     let proposal = try change(cluster, isr: [1, 2, 3])
-    func report(_ faults: FolderFaults) throws {
-      let heartbeat = BrokerHeartbeat(
-        id: BrokerID(3), epoch: proposal.isr[2].epoch, appliedEndOffset: cluster.image.endOffset, wantsShutdown: false,
-        folderFaults: faults)
-      _ = try cluster.ask(.brokerHeartbeat(heartbeat))
-    }
-    try report(FolderFaults(failed: Set(try #require(cluster.image.broker(BrokerID(3))).registration.folders)))
+    try cluster.heartbeat(3, failed: Set(try #require(cluster.image.broker(BrokerID(3))).registration.folders))
     #expect(try alter(&cluster, by: 1, proposal).refusal?.reason == .ineligibleReplica)
-    try report(FolderFaults())
+    try cluster.heartbeat(3)
     #expect(try alter(&cluster, by: 1, proposal).refusal?.reason == .fencedPartitionEpoch)
     #expect(try alter(&cluster, by: 1, try change(cluster, isr: [1, 2, 3])).refusal == nil)
   }

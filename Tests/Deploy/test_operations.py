@@ -169,27 +169,27 @@ def test_a_service_that_is_stopped_ends_in_order(cluster, place):
     chosen.assert_logged("stopped")
 
 
-def test_installing_again_and_uninstalling_leave_the_configuration_alone(tmp_path):
-    def make(target):
-        command = ["make", "--silent", target, f"DESTDIR={tmp_path}", f"BIN={programs()}"]
-        subprocess.run(command, cwd=ROOT, capture_output=True, timeout=60, check=True)
+def make(root, *arguments):
+    command = ["make", "--silent", *arguments, f"DESTDIR={root}", f"BIN={programs()}"]
+    subprocess.run(command, cwd=ROOT, capture_output=True, timeout=60, check=True)
 
+
+def test_installing_again_and_uninstalling_leave_the_configuration_alone(tmp_path):
     def files():
         return {str(path.relative_to(tmp_path)) for path in tmp_path.rglob("*") if path.is_file()}
 
-    make("install")
+    make(tmp_path, "install")
     assert {f"usr/bin/newswire-{service}" for service in SERVICES} <= files()
     edited = tmp_path / "etc/newswire/broker.yaml"
     edited.write_text("mine")
-    make("install")
-    make("uninstall")
+    make(tmp_path, "install")
+    make(tmp_path, "uninstall")
     assert files() == {f"etc/newswire/{service}.yaml" for service in SERVICES}
     assert edited.read_text() == "mine"
 
 
 def test_another_folder_for_the_configuration_is_named_everywhere(tmp_path):
-    command = ["make", "--silent", "install", f"DESTDIR={tmp_path}", f"BIN={programs()}", "SYSCONFDIR=/opt/conf"]
-    subprocess.run(command, cwd=ROOT, capture_output=True, timeout=60, check=True)
+    make(tmp_path, "install", "SYSCONFDIR=/opt/conf")
     files = [*tmp_path.glob("opt/conf/newswire/*.yaml"), *tmp_path.rglob("*.service"), tmp_path / "usr/lib/tmpfiles.d/newswire.conf"]
     assert len(files) == 7
     for text in (file.read_text() for file in files):

@@ -41,9 +41,7 @@ struct FollowerTests {
   @Test("once its log has failed, the high watermark is the last that it knew, not that of its former role")
   func watermarkOfFailed() throws {
     var bench = try Bench()
-    _ = bench.assign(leader: 2, 5, isr: [1, 2])
-    _ = bench.agree()
-    _ = try bench.receive([(0, 5, 5)], epoch: 5, watermark: 4)
+    _ = try bench.receiveAsFollower(5, watermark: 4)
     _ = bench.handle(.logFailed(Refusal(.diskFailed, "broken")))
     #expect(bench.partition.knownWatermark == Offset(4))
   }

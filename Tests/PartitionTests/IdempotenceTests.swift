@@ -190,10 +190,7 @@ struct IdempotenceTests {
   @Test("a leader that has just begun does not say where the partition ends before it knows")
   func unknownEnd() throws {
     var bench = try Bench()
-    _ = bench.assign(leader: 2, 5, isr: [1, 2])
-    _ = bench.agree()
-    _ = try bench.receive([(0, 5, 5)], epoch: 5, watermark: 3)
-    _ = bench.sync()
+    _ = try bench.receiveAsFollower(5, watermark: 3)
     _ = bench.lead(6, isr: [1], replicas: 3)
     #expect(try bench.partition.offsets().limit == Offset(3))
     #expect(throws: Refusal.self) { try bench.partition.offsets(isComplete: true) }
