@@ -89,6 +89,20 @@ extension MoveTests {
     #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.target.count == 3 })
   }
 
+  @Test("the shards of groups keep their replicas for as long as another topic keeps the drained broker")
+  func consumerOffsetsStay() throws {
+    var cluster = try Cluster(brokers: 3, policy: quiet())
+    try cluster.start(groupCoordinator: 1)
+    try cluster.ask(.ensureConsumerOffsets(UUID128(high: 5, low: 5)))
+    try cluster.create("orders", assignments: [[1, 2, 3]])
+    for id: Int32 in [2, 3] { _ = try drain(&cluster, id) }
+    try cluster.pass(.seconds(11), alive: [1, 2, 3])
+    #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.replicas.count == 3 && $0.target.isEmpty })
+    try cluster.ask(.deleteTopics(DeleteTopics(topics: [.name("orders")])))
+    try cluster.pass(.seconds(11), alive: [1, 2, 3])
+    #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.replicas.map(\.broker) == ids(1) })
+  }
+
   @Test("a drain is stuck while its new place is lost, or too few of the others live", arguments: [4, 2] as [Int32])
   func drainThatCannotEnd(lost: Int32) throws {
     var cluster = try Cluster(brokers: 4, policy: quiet())

@@ -131,10 +131,12 @@ extension Draft {
   }
 
   /// Lets `__consumer_offsets` shrink instead if there is no replacement; its replicas are limited by the number of
-  /// brokers.
+  /// brokers. Not while other topics keep the broker anyway: the offsets would be less safe for nothing.
   private mutating func shrinkConsumerOffsets(without id: BrokerID) {
     guard let topic = image.topic(named: MetadataImage.consumerOffsetsName) else { return }
-    plan(image.partitions(of: topic).filter { $0.state.targetOrReplicas.contains(id) }) { _, state, _ in
+    let staying = image.partitions { $0.targetOrReplicas.contains(id) }
+    guard staying.allSatisfy({ $0.place.topic == topic.id }) else { return }
+    plan(staying) { _, state, _ in
       let others = state.targetOrReplicas.filter { $0 != id }
       return others.isEmpty ? nil : others
     }

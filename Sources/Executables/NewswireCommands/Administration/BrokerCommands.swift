@@ -18,7 +18,8 @@ enum BrokerCommands {
     details: """
       The broker keeps serving but gets no new partitions. Once it is empty, it can be stopped and removed. Replicas \
       stay if no other broker can take them, or if their partition has no leader; the command reports how many. \
-      --cancel ends a drain and all moves away from its broker, also those of `partitions reassign`.
+      __consumer_offsets then does with one replica less, once no other topic stays. --cancel ends a drain and all \
+      moves away from its broker, also those of `partitions reassign`.
       """,
     arguments: [id], options: [cancel, wait, CommonOptions.dryRun],
     examples: [
