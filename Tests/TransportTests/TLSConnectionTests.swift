@@ -348,6 +348,26 @@ struct TLSConnectionTests {
     }
   }
 
+  @Test("changes its key whenever it has encrypted enough with it")
+  func ownKeyUpdate() async throws {
+    try await onLoop { loop, tls in
+      let scene = try Scene(loop, tls)
+      scene.shakeHands()
+      scene.connection.tls?.bytesPerKey = 3000
+      let overheads = (UInt8(1)...7).map { byte in
+        let bytes = [UInt8](repeating: byte, count: 1000)
+        scene.carried.toSend = bytes
+        scene.connection.pump()
+        let wire = scene.link.takeWritten()
+        #expect(scene.client.exchange(wire).isEmpty && scene.client.read() == bytes)
+        return wire.count - bytes.count
+      }
+      // A record adds 22 bytes, and a KeyUpdate is a record of 5.
+      #expect(overheads == [22, 22, 22, 49, 22, 22, 49])
+      scene.connection.close("done")
+    }
+  }
+
   @Test("gives up on a peer that asks for key updates without reading the answers")
   func keyUpdateFlood() async throws {
     try await onLoop { loop, tls in

@@ -267,6 +267,7 @@ final class TLSConnection: TCPSocketDelegate {
   private func fillAndEncrypt(_ delegate: any TLSConnectionDelegate) -> Bool? {
     let count = delegate.fillPlaintext(.init(rebasing: buffers.staging.memory[..<buffers.fillBytes]))
     guard count > 0, let tls else { return nil }
+    tls.willEncrypt(count)
     guard buffers.staging.drain(count, { encrypt($0, by: tls) }) else {
       fail(tls)
       return false

@@ -9,6 +9,9 @@ final class TLSSession {
   private let context: LoadedTLSContext
   private let serverName: String?
   private var certificateProblem: String?
+  /// How much is encrypted with one key. RFC 8446, section 5.5, allows AES-GCM 2^24.5 full records, which are 389 GB.
+  var bytesPerKey = 256 << 30
+  private var bytesOfKey = 0
 
   init(_ context: LoadedTLSContext, role: TLSContext.Role, serverName: String?) throws(TLSError) {
     guard let ssl = SSL_new(context.pointer) else {
@@ -46,6 +49,15 @@ final class TLSSession {
       uriNames: X509Certificate.alternativeNames(GEN_URI, of: certificate),
       dnsNames: X509Certificate.alternativeNames(GEN_DNS, of: certificate),
       commonName: X509Certificate.commonName(of: certificate), authority: authority)
+  }
+
+  /// Call before `count` bytes are encrypted. Changes the key for sending if it has been used for long enough.
+  func willEncrypt(_ count: Int) {
+    if bytesOfKey >= bytesPerKey {
+      // Refused while a message of the peer has arrived only in part; the next write tries again.
+      if SSL_key_update(ssl, SSL_KEY_UPDATE_NOT_REQUESTED) == 1 { bytesOfKey = 0 } else { TLSErrorQueue.clear() }
+    }
+    bytesOfKey += count
   }
 
   /// Frees OpenSSL's 35 KB for records, unless one is under way. They come back when they are needed.
