@@ -242,6 +242,18 @@ struct TLSContextTests {
     }
   }
 
+  @Test("a certificate lasts no longer than its own authority, whatever others are trusted")
+  func expiringAuthority() throws {
+    let files = try Files()
+    let ending = try TestAuthority("ending", validFor: 600)
+    let issued = try ending.issue("broker 1", names: "DNS:localhost")
+    files.folder.write("broker.pem", issued.certificate)
+    files.folder.write("broker.key", issued.key)
+    files.folder.write("node-ca.pem", files.nodes.pem + ending.pem + (try TestAuthority("older", validFor: 60).pem))
+    let left = try #require(try TLSContext(.client, files.server).validityLeft)
+    #expect((Duration.seconds(300) ... .seconds(600)).contains(left))
+  }
+
   @Test("a context reloads its files, and keeps the old ones if the new ones are wrong")
   func reload() throws {
     let files = try Files()

@@ -42,16 +42,9 @@ public final class TLSContext: Sendable {
     if configuration.ownURI == nil, let left = validityLeft, left < .seconds(600) { try? reload() }
   }
 
-  /// How long this side's certificate remains valid, negative once it has expired; nil if there is none.
-  public var validityLeft: Duration? {
-    loaded.withLock { loaded in
-      var (days, seconds): (Int32, Int32) = (0, 0)
-      guard let certificate = SSL_CTX_get0_certificate(loaded.pointer),
-        ASN1_TIME_diff(&days, &seconds, nil, X509_get0_notAfter(certificate)) == 1
-      else { return nil }
-      return .seconds(Int64(days) * 86_400 + Int64(seconds))
-    }
-  }
+  /// How long this side's certificate remains valid, negative once it has expired; nil if there is none. With
+  /// `ownAuthority`, that ends early if one of its issuers does.
+  public var validityLeft: Duration? { loaded.withLock { $0.ownChain }.map(\.validityLeft).min() }
 
   /// Creates the TLS session of a new connection. A client must pass the name or address that the server's certificate
   /// must contain.
@@ -65,6 +58,8 @@ final class LoadedTLSContext: @unchecked Sendable {
   let pointer: OpaquePointer
   private let nodeAuthority: [X509Certificate]
   private let clientAuthority: [X509Certificate]
+  /// This side's certificate, and its issuers as far as they have been checked.
+  private(set) var ownChain: [X509Certificate] = []
 
   init(_ role: TLSContext.Role, _ configuration: TLSConfiguration) throws(TLSError) {
     nodeAuthority = try Self.authority(configuration.nodeAuthorityPath)
@@ -168,7 +163,7 @@ final class LoadedTLSContext: @unchecked Sendable {
         throw TLSError("\(path): a certificate of the chain cannot be used")
       }
     }
-    try checkOwnAuthority(configuration, chain, path)
+    ownChain = [chain[0]] + (try checkedIssuers(configuration, chain, path))
     try checkOwnNames(configuration, chain[0], path)
   }
 
@@ -188,31 +183,25 @@ final class LoadedTLSContext: @unchecked Sendable {
     }
   }
 
-  private func checkOwnAuthority(
+  /// The certificates that lead from `chain[0]` to the authority that must have issued it; empty if none is expected.
+  private func checkedIssuers(
     _ configuration: TLSConfiguration, _ chain: [X509Certificate], _ path: String
-  ) throws(TLSError) {
-    guard let expected = configuration.ownAuthority else { return }
-    let authorityPath = expected == .node ? configuration.nodeAuthorityPath : configuration.clientAuthorityPath
-    guard let authorityPath else { return }
-    func isValid(_ certificate: X509Certificate, under issuers: [X509Certificate]) -> Bool {
-      issuers.contains { issuer in
-        X509Certificate.timeProblem(of: issuer.pointer) == nil
-          && X509_check_issued(issuer.pointer, certificate.pointer) == X509_V_OK
-          && X509_verify(certificate.pointer, X509_get0_pubkey(issuer.pointer)) == 1
-      }
+  ) throws(TLSError) -> [X509Certificate] {
+    guard let expected = configuration.ownAuthority,
+      let authorityPath = expected == .node ? configuration.nodeAuthorityPath : configuration.clientAuthorityPath
+    else { return [] }
+    // An authority that has been renewed with its key may be there twice. The later one counts.
+    let authorities = try PEMFile.certificates(authorityPath).sorted { $0.validityLeft > $1.validityLeft }
+    var (issuers, bundled) = ([X509Certificate](), chain.dropFirst())
+    while true {
+      let subject = issuers.last ?? chain[0]
+      if let authority = authorities.first(where: subject.isIssued(by:)) { return issuers + [authority] }
+      // An issuer in the certificate's own file counts only if it leads to the authority.
+      guard let next = bundled.firstIndex(where: subject.isIssued(by:)) else { break }
+      issuers.append(bundled.remove(at: next))
     }
-    // An issuer in the certificate's own file counts only if it leads to the authority.
-    var (trusted, bundled) = (try PEMFile.certificates(authorityPath), chain.dropFirst())
-    while let next = bundled.firstIndex(where: { isValid($0, under: trusted) }) {
-      trusted.append(bundled.remove(at: next))
-    }
-    let isIssued = isValid(chain[0], under: trusted)
-    ERR_clear_error()
-    guard isIssued else {
-      let issuer = X509Certificate.issuer(of: chain[0].pointer)
-      throw TLSError(
-        "\(path): the certificate was issued by \(issuer), not by the authority in \(authorityPath), or that has expired"
-      )
-    }
+    let issuer = X509Certificate.issuer(of: chain[0].pointer)
+    throw TLSError(
+      "\(path): the certificate was issued by \(issuer), not by the authority in \(authorityPath), or that has expired")
   }
 }

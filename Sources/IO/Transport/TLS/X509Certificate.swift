@@ -47,6 +47,20 @@ final class X509Certificate: @unchecked Sendable {
       || X509_check_host(pointer, host, host.utf8.count, Self.hostFlags, nil) == 1
   }
 
+  /// True if `issuer` has signed this certificate, and is valid now.
+  func isIssued(by issuer: X509Certificate) -> Bool {
+    defer { ERR_clear_error() }
+    return Self.timeProblem(of: issuer.pointer) == nil && X509_check_issued(issuer.pointer, pointer) == X509_V_OK
+      && X509_verify(pointer, X509_get0_pubkey(issuer.pointer)) == 1
+  }
+
+  /// How long the certificate remains valid, negative once it has expired.
+  var validityLeft: Duration {
+    var (days, seconds): (Int32, Int32) = (0, 0)
+    ASN1_TIME_diff(&days, &seconds, nil, X509_get0_notAfter(pointer))
+    return .seconds(Int64(days) * 86_400 + Int64(seconds))
+  }
+
   /// Describes the problem if the certificate is expired or not yet valid.
   static func timeProblem(of certificate: OpaquePointer) -> String? {
     if let end = X509_get0_notAfter(certificate), X509_cmp_current_time(end) < 0 { return "expired on \(date(end))" }

@@ -14,7 +14,7 @@ struct NodeMetrics: Sendable {
     metrics.observe(
       GaugeDescription(
         "newswire_certificate_validity_seconds",
-        "Remaining validity of the node's certificate; negative once it has expired."),
+        "Remaining validity of the node's certificate or its authority; negative once it has expired."),
       read: { Double(tls.validityLeft?.milliseconds ?? 0) / 1000 })
     metrics.addProcessMetrics()
     metrics.observe(
