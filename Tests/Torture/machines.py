@@ -214,11 +214,15 @@ metrics:
     def groups(self):
         return stubs.groups_grpc.GroupCoordinatorStub(self.channel("group-coordinator-1"))
 
+    def page(self, machine, path):
+        """The body of the answer of a machine's metrics server, whatever its status."""
+        fetch = (f"import http.client; server = http.client.HTTPConnection('127.0.0.1', {self.metrics_port_of(machine)}); "
+                 f"server.request('GET', '{path}'); print(server.getresponse().read().decode())")
+        command = [*self.network.prefix_of(machine), sys.executable, "-c", fetch]
+        return subprocess.check_output(command, text=True, timeout=30).strip()
+
     def metric(self, machine, name):
-        fetch = "import sys, urllib.request; print(urllib.request.urlopen(sys.argv[1]).read().decode())"
-        address = f"http://127.0.0.1:{self.metrics_port_of(machine)}/metrics"
-        command = [*self.network.prefix_of(machine), sys.executable, "-c", fetch, address]
-        lines = subprocess.check_output(command, text=True, timeout=30).splitlines()
+        lines = self.page(machine, "/metrics").splitlines()
         return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
 
     def is_serving(self):

@@ -159,6 +159,7 @@ def test_a_folder_whose_disk_fails_is_used_no_more(cluster, calls):
     done = cluster.run("partitions", "verify", TOPIC)
     assert done.returncode == 1 and "out of service" in done.stdout, done.stdout
     assert [cluster.metric(machine, "newswire_broker_folders_unusable") for machine in BROKERS] == [0, 1, 0]
+    assert [cluster.page(machine, "/healthz") for machine in BROKERS] == ["ok", "all disk folders have failed", "ok"]
     assert cluster.metric("coordinator-1", "newswire_coordinator_partitions_under_replicated") >= PARTITIONS
     # The operator has repaired the disk and restarts the broker.
     cluster.restart("broker-2")

@@ -197,6 +197,11 @@ public final class BrokerNode: NodeService {
     while progress.end < image.endOffset, monotonicNow() < end { try? await Task.sleep(for: .milliseconds(2)) }
   }
 
+  /// A full or hanging disk is none, as it recovers by itself. One that has failed takes a restart.
+  public var ailments: [String] {
+    folders.all.allSatisfy { health.failure(of: $0.id) != nil } ? ["all disk folders have failed"] : []
+  }
+
   /// Closing a log that has just been written to takes over a millisecond.
   public var closeMax: Duration {
     .seconds(10) + .milliseconds(5)

@@ -84,9 +84,13 @@ public protocol NodeService: Sendable {
   func stop() async
   /// How long `stop` may take before the process gives up on it, as a disk may hang.
   var closeMax: Duration { get }
+  /// What keeps the running service from doing its work, in words for `/healthz`; empty if nothing does.
+  var ailments: [String] { get }
 }
 
 extension NodeService {
   /// Enough for a few files.
   public var closeMax: Duration { .seconds(10) }
+  /// None: most services end when they cannot work.
+  public var ailments: [String] { [] }
 }

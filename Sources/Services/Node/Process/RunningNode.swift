@@ -72,9 +72,9 @@ struct RunningNode: Sendable {
     let metrics = try NodeKeys.address(configuration.value(metricsKey), of: metricsKey, in: configuration)
     metricsServer = try MetricsServer(
       host: metrics.host, port: metrics.port, metrics: environment.metrics,
-      ailments: { [environment] in
+      ailments: { [environment, service] in
         (environment.health.isServing("") == true ? [] : ["the node is not ready yet"])
-          + (Self.hasExpired(environment.clientTLS) ? ["the node's certificate has expired"] : [])
+          + (Self.hasExpired(environment.clientTLS) ? ["the node's certificate has expired"] : []) + service.ailments
       })
     try await service.start(listeners: advertised)
     ServiceManager.ready()
@@ -106,7 +106,7 @@ struct RunningNode: Sendable {
     let look: @Sendable () -> Void = {
       guard let left = tls.validityLeft, left < Self.renewalTime else { return }
       logger.warning(
-        "the certificate ends soon, or has ended: put a new one in its place, and send SIGHUP",
+        "the certificate or its authority ends soon, or has ended: put a new one in its place, and send SIGHUP",
         ["days_left": .init(left.milliseconds / 86_400_000)])
     }
     loop.execute { _ = loop.schedule(every: .seconds(86_400), look) }
