@@ -44,6 +44,15 @@ def test_a_report_has_settings_machine_costs_and_what_happened_when(newswire, cl
     assert last / 4 - 1 <= 20_000 - sum(whole) <= last + 1
 
 
+def test_the_servers_of_another_cluster_are_not_measured(newswire, cluster, tmp_path):
+    for path, text in (("tls/node-ca.pem", "another authority"), ("run/broker-1.pid", os.getpid())):
+        (tmp_path / path).parent.mkdir()
+        (tmp_path / path).write_text(f"{text}\n")
+    status, output, complaint = newswire("bench", "produce", "--records", 100, "--data", tmp_path, "--output", "json")
+    assert status == 0 and f"The servers in {tmp_path} are not measured" in complaint
+    assert "coordinator-1" in json.loads(output)["results"][0]["server_cpu_seconds"], "those next to --ca are"
+
+
 def test_latencies_at_a_steady_rate_count_from_when_records_were_due(newswire):
     found = report(newswire, "produce", "--records", 2000, "--rate", 2000, "--linger", "0ms", "--producers", 3)
     result = found["results"][0]

@@ -211,11 +211,16 @@ struct BenchOptions: Sendable {
     ]
   }
 
-  /// The cluster's folder: the given one, or the one that contains the certificates.
-  static func folder(_ arguments: Arguments) -> String? {
-    if let folder = arguments[data] { return folder }
+  /// The cluster's folder: the given one unless it belongs to another cluster, or the one that contains the certificates.
+  private static func folder(_ arguments: Arguments) -> String? {
     guard case .tls(let authority, _, _)? = (try? ConnectionOptions.configuration(arguments))?.security else {
       return nil
+    }
+    if let folder = arguments[data] {
+      guard let own = SystemText.read("\(folder)/tls/node-ca.pem"), let trusted = SystemText.read(authority),
+        !Set(own.split(separator: "\n")).isSubset(of: trusted.split(separator: "\n"))
+      else { return folder }
+      StandardStreams.warn("The servers in \(folder) are not measured: their authority is not that of --ca.")
     }
     let parts = authority.split(separator: "/", omittingEmptySubsequences: false)
     return parts.count >= 3 && parts[parts.count - 2] == "tls" ? parts.dropLast(2).joined(separator: "/") : nil
