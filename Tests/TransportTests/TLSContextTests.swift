@@ -235,10 +235,10 @@ struct TLSContextTests {
     }
     try issue(validFor: 60)
     let context = try TLSContext(.client, files.server)
-    for seconds in [3600, 7200] {
+    for seconds in [1800, 3000] {
       try issue(validFor: seconds)
       context.reloadIfExpiring()
-      #expect((Duration.seconds(3000) ... .seconds(3600)).contains(try #require(context.validityLeft)))
+      #expect((Duration.seconds(1200) ... .seconds(1800)).contains(try #require(context.validityLeft)))
     }
   }
 

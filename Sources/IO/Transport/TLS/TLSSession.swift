@@ -53,10 +53,7 @@ final class TLSSession {
 
   /// Call before `count` bytes are encrypted. Changes the key for sending if it has been used for long enough.
   func willEncrypt(_ count: Int) {
-    if bytesOfKey >= bytesPerKey {
-      // Refused while a message of the peer has arrived only in part; the next write tries again.
-      if SSL_key_update(ssl, SSL_KEY_UPDATE_NOT_REQUESTED) == 1 { bytesOfKey = 0 } else { TLSErrorQueue.clear() }
-    }
+    if bytesOfKey >= bytesPerKey, SSL_key_update(ssl, SSL_KEY_UPDATE_NOT_REQUESTED) == 1 { bytesOfKey = 0 }
     bytesOfKey += count
   }
 

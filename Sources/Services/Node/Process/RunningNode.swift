@@ -74,7 +74,8 @@ struct RunningNode: Sendable {
       host: metrics.host, port: metrics.port, metrics: environment.metrics,
       ailments: { [environment, service] in
         (environment.health.isServing("") == true ? [] : ["the node is not ready yet"])
-          + (Self.hasExpired(environment.clientTLS) ? ["the node's certificate has expired"] : []) + service.ailments
+          + (Self.hasExpired(environment.clientTLS) ? ["the node's certificate or its authority has expired"] : [])
+          + service.ailments
       })
     try await service.start(listeners: advertised)
     ServiceManager.ready()
