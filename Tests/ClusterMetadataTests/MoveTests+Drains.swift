@@ -103,6 +103,18 @@ extension MoveTests {
     #expect(try cluster.partitions("__consumer_offsets").allSatisfy { $0.replicas.map(\.broker) == ids(1) })
   }
 
+  @Test("the shards of groups let lost brokers go if they have too few others", arguments: [([3], 3), ([2, 3], 1)])
+  func consumerOffsetsRecover(lost: [Int32], replicaCount: Int) throws {
+    var cluster = try Cluster(brokers: 3, policy: quiet())
+    try cluster.start(groupCoordinator: 1)
+    try cluster.ask(.ensureConsumerOffsets(UUID128(high: 5, low: 5)))
+    try cluster.create("orders", assignments: [[1, 2, 3]])
+    try cluster.pass(.seconds(5), alive: [1, 2, 3].filter { !lost.contains($0) })
+    for id in lost { _ = try drain(&cluster, id) }
+    let shards = try cluster.partitions("__consumer_offsets")
+    #expect(shards.allSatisfy { $0.replicas.count == replicaCount && $0.target.isEmpty && $0.leader != nil })
+  }
+
   @Test("a drain is stuck while its new place is lost, or too few of the others live", arguments: [4, 2] as [Int32])
   func drainThatCannotEnd(lost: Int32) throws {
     var cluster = try Cluster(brokers: 4, policy: quiet())

@@ -131,12 +131,17 @@ extension Draft {
   }
 
   /// Lets `__consumer_offsets` shrink instead if there is no replacement; its replicas are limited by the number of
-  /// brokers. Not while other topics keep the broker anyway: the offsets would be less safe for nothing.
+  /// brokers. While other topics keep the broker anyway, that would make the offsets less safe for nothing, unless its
+  /// loss has stopped their writes.
   private mutating func shrinkConsumerOffsets(without id: BrokerID) {
     guard let topic = image.topic(named: MetadataImage.consumerOffsetsName) else { return }
     let staying = image.partitions { $0.targetOrReplicas.contains(id) }
-    guard staying.allSatisfy({ $0.place.topic == topic.id }) else { return }
-    plan(staying) { _, state, _ in
+    let isKept = staying.contains { $0.place.topic != topic.id }
+    func hasStopped(_ state: PartitionState) -> Bool {
+      let liveCount = state.replicas.count { !isLost($0.broker, state) }
+      return isLost(id, state) && liveCount < circumstances(topic.id, state).insyncReplicasMin
+    }
+    plan(staying.filter { $0.place.topic == topic.id && (!isKept || hasStopped($0.state)) }) { _, state, _ in
       let others = state.targetOrReplicas.filter { $0 != id }
       return others.isEmpty ? nil : others
     }

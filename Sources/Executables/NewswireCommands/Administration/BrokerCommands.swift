@@ -18,7 +18,7 @@ enum BrokerCommands {
     details: """
       The broker keeps serving but gets no new partitions. Once it is empty, it can be stopped and removed. Replicas \
       stay if no other broker can take them, or if their partition has no leader; the command reports how many. \
-      __consumer_offsets then does with one replica less, once no other topic stays. --cancel ends a drain and all \
+      __consumer_offsets does with one replica less if all others have a new place. --cancel ends a drain and all \
       moves away from its broker, also those of `partitions reassign`.
       """,
     arguments: [id], options: [cancel, wait, CommonOptions.dryRun],
@@ -50,6 +50,7 @@ enum BrokerCommands {
         \(left.replicasStuck) of its replicas cannot be moved: no other broker can take them, or their partition has \
         no leader or too few live replicas. A drain goes on as soon as that changes.
         Add a broker, or reduce the topics' replicas: newswire topics alter TOPIC --replication-factor N.
+        Those of __consumer_offsets, which are counted here, follow by themselves.
         Partitions whose brokers are down: newswire partitions list --unhealthy.
         """
       if waits { throw CommandError(stuck) }

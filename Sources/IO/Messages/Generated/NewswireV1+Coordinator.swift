@@ -784,7 +784,8 @@ extension NewswireV1 {
     /// Repeat the call to see the progress.
     ///
     /// Leaderships move if another in-sync replica can lead. Replicas move if another broker can take them; otherwise they
-    /// stay until one can.
+    /// stay until one can. `__consumer_offsets` does with one replica less instead, if all other replicas have a new
+    /// place, or if the broker is down and too few are left for commits.
     ///
     /// Errors: UNKNOWN_BROKER.
     public static let drainBroker = Method<NewswireV1.DrainBrokerRequest, NewswireV1.DrainBrokerResponse>(
