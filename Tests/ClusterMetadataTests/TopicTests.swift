@@ -308,6 +308,7 @@ struct TopicTests {
     #expect(configuration.segmentBytesMax == 2048 && configuration.cleanupPolicy.compacts == (policy != "delete"))
     #expect(configuration.retention == nil && configuration.retentionBytes == nil)
     #expect(configuration.compactionLagMin > .seconds(100 * 365 * 86_400))
+    #expect(configuration.objection?.contains(key) == true)
 
     cluster.metadata = ClusterMetadata(image: image, policy: MetadataPolicy())
     cluster.handle(.activated(Cluster.coordinator(1), newCluster: Cluster.identity))

@@ -267,3 +267,13 @@ def test_strangers_with_ever_new_names_do_not_flood_the_log(tmp_path):
             with connect(own, certificates.authority(f"stranger-{number}")) as channel, pytest.raises(grpc.RpcError):
                 describe(channel)
         assert 50 < len(log_lines(own, "stranger-")) <= 65
+
+
+def test_a_node_warns_before_the_authority_of_its_clients_ends(tmp_path):
+    warning, metric = "the clients' authority ends soon", "newswire_client_authority_validity_seconds"
+    with Cluster(tmp_path) as own:
+        assert own.metric(metric) > 30 * 86_400 and not log_lines(own, warning, "broker-1")
+        (own.data / "tls" / "client-ca.pem").write_bytes(certificates.authority().certificate_pem)
+        own.restart("broker-1")
+        assert is_logged_once(own, warning, "broker-1")
+        assert 0 < own.metric(metric) <= 86_400

@@ -22,7 +22,7 @@ struct TLSContextTests {
       server = TLSConfiguration(
         certificatePath: folder.write("broker.pem", broker.certificate),
         keyPath: folder.write("broker.key", broker.key), nodeAuthorityPath: folder.write("node-ca.pem", nodes.pem),
-        clientAuthorityPath: folder.write("client-ca.pem", clients.pem), ownAuthority: .node)
+        clientAuthorityPath: folder.write("client-ca.pem", clients.pem), isNode: true)
       client = TLSConfiguration(
         certificatePath: folder.write("alice.pem", alice.certificate),
         keyPath: folder.write("alice.key", alice.key), nodeAuthorityPath: "\(folder.path)/node-ca.pem")
@@ -206,12 +206,13 @@ struct TLSContextTests {
     #expect(problem { $0.keyPath = files.client.keyPath }.contains("does not match the certificate in"))
     #expect(problem { $0.nodeAuthorityPath = folder.write("empty", "") }.contains("holds no certificate"))
     #expect(problem { $0.certificatePath = nil }.contains("a server needs a certificate"))
-    #expect(problem { $0.ownAuthority = .client }.contains("not by the authority in"))
+    let (certificate, key) = (files.client.certificatePath, files.client.keyPath)
+    #expect(problem { ($0.certificatePath, $0.keyPath) = (certificate, key) }.contains("not by the authority in"))
     #expect(problem { _ in } == "nothing")
     let foreign = try TestAuthority("foreign")
     let leaf = try foreign.issue("broker 1", names: "DNS:localhost")
     let bundled = problem {
-      ($0.ownAuthority, $0.keyPath) = (.node, folder.write("foreign.key", leaf.key))
+      $0.keyPath = folder.write("foreign.key", leaf.key)
       $0.certificatePath = folder.write("foreign.pem", leaf.certificate + foreign.pem)
     }
     #expect(bundled.contains("not by the authority in"))
@@ -252,6 +253,18 @@ struct TLSContextTests {
     files.folder.write("node-ca.pem", files.nodes.pem + ending.pem + (try TestAuthority("older", validFor: 60).pem))
     let left = try #require(try TLSContext(.client, files.server).validityLeft)
     #expect((Duration.seconds(300) ... .seconds(600)).contains(left))
+  }
+
+  @Test("clients are accepted for as long as the last of their authorities is valid")
+  func expiringClientAuthority() throws {
+    let files = try Files()
+    let ending = try TestAuthority("ending", validFor: 600)
+    files.folder.write("client-ca.pem", ending.pem)
+    let server = try TLSContext(.server, files.server)
+    #expect(try #require(server.clientAuthorityValidityLeft) <= .seconds(600))
+    files.folder.write("client-ca.pem", ending.pem + files.clients.pem)
+    try server.reload()
+    #expect(try #require(server.clientAuthorityValidityLeft) > .seconds(600))
   }
 
   @Test("a context reloads its files, and keeps the old ones if the new ones are wrong")

@@ -54,8 +54,9 @@ public struct TopicConfiguration: Hashable, Sendable {
     let retention: Duration?
     let segmentBytesMax: Int
     let segmentAgeMax: Duration
+    let objection: String?
 
-    init(checked: [TopicConfigurationKey: String]) {
+    init(checked: [TopicConfigurationKey: String], objection: String?) {
       func text(_ key: TopicConfigurationKey) -> String { checked[key] ?? key.entry.defaultValue }
       func number(_ key: TopicConfigurationKey) -> Int64? { Int64(text(key)).flatMap { $0 < 0 ? nil : $0 } }
       func bytes(_ key: TopicConfigurationKey) -> Int { Int(number(key) ?? .max) }
@@ -84,6 +85,7 @@ public struct TopicConfiguration: Hashable, Sendable {
       retention = duration(.retention)
       segmentBytesMax = bytes(.segmentBytes)
       segmentAgeMax = duration(.segmentAge) ?? .zero
+      self.objection = objection
     }
   }
 
@@ -129,6 +131,8 @@ public struct TopicConfiguration: Hashable, Sendable {
   public var segmentBytesMax: Int { settings.values.segmentBytesMax }
   /// The age at which a segment is rolled.
   public var segmentAgeMax: Duration { settings.values.segmentAgeMax }
+  /// Why this version would have refused the settings, and so puts off retention and compaction; nil if it would not.
+  public var objection: String? { settings.values.objection }
 
   /// The configuration of a topic without settings of its own.
   public static let `default` = TopicConfiguration(checked: [:])
@@ -162,20 +166,22 @@ public struct TopicConfiguration: Hashable, Sendable {
   /// If this version would refuse some, it goes by the others, but puts off retention and compaction: the
   /// refused ones may be what keeps the records.
   public init(accepted overrides: [String: String]) {
-    if let configuration = try? TopicConfiguration(overrides: overrides) {
-      self = configuration
-      return
+    do {
+      self = try TopicConfiguration(overrides: overrides)
+    } catch {
+      var checked: [TopicConfigurationKey: String] = [:]
+      for (name, value) in overrides {
+        if let key = TopicConfigurationKey(rawValue: name), key.entry.kind.takes(value) { checked[key] = value }
+      }
+      for key in [TopicConfigurationKey.retention, .retentionBytes] { checked[key] = "-1" }
+      for key in [TopicConfigurationKey.minCompactionLag, .maxCompactionLag] { checked[key] = "\(Int64.max)" }
+      self = TopicConfiguration(checked: checked, objection: error.message)
     }
-    var checked: [TopicConfigurationKey: String] = [:]
-    for (name, value) in overrides {
-      if let key = TopicConfigurationKey(rawValue: name), key.entry.kind.takes(value) { checked[key] = value }
-    }
-    let never = "\(Int64.max)"
-    checked.merge([.retention: "-1", .retentionBytes: "-1", .minCompactionLag: never, .maxCompactionLag: never]) { $1 }
-    self.init(checked: checked)
   }
 
-  private init(checked: [TopicConfigurationKey: String]) { settings = Settings(Values(checked: checked)) }
+  private init(checked: [TopicConfigurationKey: String], objection: String? = nil) {
+    settings = Settings(Values(checked: checked, objection: objection))
+  }
 
   /// Compares the settings, with a fast path for shared storage.
   public static func == (left: TopicConfiguration, right: TopicConfiguration) -> Bool {

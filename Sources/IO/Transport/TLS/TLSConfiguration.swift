@@ -11,9 +11,8 @@ public struct TLSConfiguration: Hashable, Sendable {
   public var clientAuthorityPath: String?
   /// Servers: whether callers must present a certificate. A certificate that is presented is always verified.
   public var requireClientCertificate: Bool
-  /// The authority that must have issued this side's certificate, checked when the files are loaded; nil to skip the
-  /// check.
-  public var ownAuthority: PeerIdentity.Authority?
+  /// Whether the nodes' authority must have issued this side's certificate. Checked when the files are loaded.
+  public var isNode: Bool
   /// The URI name by which others identify this node, which its certificate must contain; nil to skip the check.
   public var ownURI: String?
   /// The names and addresses at which others reach this node, for which its certificate must be valid.
@@ -22,14 +21,14 @@ public struct TLSConfiguration: Hashable, Sendable {
   /// Creates a configuration.
   public init(
     certificatePath: String?, keyPath: String?, nodeAuthorityPath: String, clientAuthorityPath: String? = nil,
-    requireClientCertificate: Bool = true, ownAuthority: PeerIdentity.Authority? = nil
+    requireClientCertificate: Bool = true, isNode: Bool = false
   ) {
     self.certificatePath = certificatePath
     self.keyPath = keyPath
     self.nodeAuthorityPath = nodeAuthorityPath
     self.clientAuthorityPath = clientAuthorityPath
     self.requireClientCertificate = requireClientCertificate
-    self.ownAuthority = ownAuthority
+    self.isNode = isNode
   }
 }
 

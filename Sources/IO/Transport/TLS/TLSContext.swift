@@ -42,9 +42,14 @@ public final class TLSContext: Sendable {
     if configuration.ownURI == nil, let left = validityLeft, left < .seconds(600) { try? reload() }
   }
 
-  /// How long this side's certificate remains valid, negative once it has expired; nil if there is none. With
-  /// `ownAuthority`, that ends early if one of its issuers does.
+  /// How long this side's certificate remains valid, negative once it has expired; nil if there is none. For a
+  /// node, that ends early if one of its issuers does.
   public var validityLeft: Duration? { loaded.withLock { $0.ownChain }.map(\.validityLeft).min() }
+
+  /// How long a server can still accept any client's certificate, negative once it cannot; nil if it accepts only nodes.
+  public var clientAuthorityValidityLeft: Duration? {
+    loaded.withLock { $0.clientAuthority }.map(\.validityLeft).max()
+  }
 
   /// Creates the TLS session of a new connection. A client must pass the name or address that the server's certificate
   /// must contain.
@@ -57,7 +62,7 @@ public final class TLSContext: Sendable {
 final class LoadedTLSContext: @unchecked Sendable {
   let pointer: OpaquePointer
   private let nodeAuthority: [X509Certificate]
-  private let clientAuthority: [X509Certificate]
+  let clientAuthority: [X509Certificate]
   /// This side's certificate, and its issuers as far as they have been checked.
   private(set) var ownChain: [X509Certificate] = []
 
@@ -163,7 +168,8 @@ final class LoadedTLSContext: @unchecked Sendable {
         throw TLSError("\(path): a certificate of the chain cannot be used")
       }
     }
-    ownChain = [chain[0]] + (try checkedIssuers(configuration, chain, path))
+    ownChain = [chain[0]]
+    if configuration.isNode { ownChain += try checkedIssuers(configuration, chain, path) }
     try checkOwnNames(configuration, chain[0], path)
   }
 
@@ -183,15 +189,12 @@ final class LoadedTLSContext: @unchecked Sendable {
     }
   }
 
-  /// The certificates that lead from `chain[0]` to the authority that must have issued it; empty if none is expected.
+  /// The certificates that lead from `chain[0]` to the nodes' authority.
   private func checkedIssuers(
     _ configuration: TLSConfiguration, _ chain: [X509Certificate], _ path: String
   ) throws(TLSError) -> [X509Certificate] {
-    guard let expected = configuration.ownAuthority,
-      let authorityPath = expected == .node ? configuration.nodeAuthorityPath : configuration.clientAuthorityPath
-    else { return [] }
     // An authority that has been renewed with its key may be there twice. The later one counts.
-    let authorities = try PEMFile.certificates(authorityPath).sorted { $0.validityLeft > $1.validityLeft }
+    let authorities = nodeAuthority.sorted { $0.validityLeft > $1.validityLeft }
     var (issuers, bundled) = ([X509Certificate](), chain.dropFirst())
     while true {
       let subject = issuers.last ?? chain[0]
@@ -200,7 +203,7 @@ final class LoadedTLSContext: @unchecked Sendable {
       guard let next = bundled.firstIndex(where: subject.isIssued(by:)) else { break }
       issuers.append(bundled.remove(at: next))
     }
-    let issuer = X509Certificate.issuer(of: chain[0].pointer)
+    let (issuer, authorityPath) = (X509Certificate.issuer(of: chain[0].pointer), configuration.nodeAuthorityPath)
     throw TLSError(
       "\(path): the certificate was issued by \(issuer), not by the authority in \(authorityPath), or that has expired")
   }

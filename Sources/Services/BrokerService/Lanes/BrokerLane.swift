@@ -293,6 +293,12 @@ final class BrokerLane {
   }
 
   private func noteCleanup(of place: TopicPartition) {
+    if let state = partitions[place]?.state, let objection = state.configuration.objection {
+      logger.once(
+        key: "settings \(state.topic)", .warning,
+        "retention and compaction are put off: upgrade this broker, or unset the topic's setting",
+        ["topic": "\(state.topic)", "cause": "\(objection)"])
+    }
     let rules = partitions[place]?.log.configuration
     let isShortLived = rules?.retentionBytes != nil || rules?.retentionAge.map { $0 < .seconds(3600) } == true
     if rules?.compaction != nil { compacted.insert(place) } else { compacted.remove(place) }

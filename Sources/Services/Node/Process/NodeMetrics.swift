@@ -8,14 +8,18 @@ struct NodeMetrics: Sendable {
   let refusedConnections: Counter
   let refusedCalls: Counter
 
-  init(_ environment: NodeEnvironment) {
+  init(_ environment: NodeEnvironment, serverTLS tls: TLSContext) {
     let (metrics, health, view) = (environment.metrics, environment.health, environment.view)
-    let tls = environment.clientTLS
     metrics.observe(
       GaugeDescription(
         "newswire_certificate_validity_seconds",
         "Remaining validity of the node's certificate or its authority; negative once it has expired."),
       read: { Double(tls.validityLeft?.milliseconds ?? 0) / 1000 })
+    metrics.observe(
+      GaugeDescription(
+        "newswire_client_authority_validity_seconds",
+        "Remaining validity of the clients' authority that lasts longest; negative once it has expired."),
+      read: { Double(tls.clientAuthorityValidityLeft?.milliseconds ?? 0) / 1000 })
     metrics.addProcessMetrics()
     metrics.observe(
       GaugeDescription("newswire_build_info", "Always 1; the label is the program's version.", labels: ["version"]),

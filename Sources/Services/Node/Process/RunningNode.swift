@@ -18,7 +18,7 @@ struct RunningNode: Sendable {
 
   /// Extra time after the grace period for servers to break off the remaining calls.
   private static let lastWords = Duration.seconds(1)
-  /// Warn, once a day, when the certificate has less than this long to live.
+  /// Warn, once a day, when a certificate has less than this long to live.
   private static let renewalTime = Duration.seconds(30 * 86_400)
   /// The time for handing over to other nodes, however short the grace for running calls is.
   private static let leaveMin = Duration.seconds(3)
@@ -52,7 +52,7 @@ struct RunningNode: Sendable {
       fail: { wish.yield(.giveUp("\($0)")) })
 
     await Self.installSignalHandlers(on: loops.loops[0], wish, logger)
-    let figures = NodeMetrics(environment)
+    let figures = NodeMetrics(environment, serverTLS: serverTLS)
     service = try await kind.make(environment)
     let metadataCalls = MetadataCalls(view: environment.view)
     var servers: [Server] = []
@@ -80,7 +80,7 @@ struct RunningNode: Sendable {
     try await service.start(listeners: advertised)
     ServiceManager.ready()
     logger.info("ready", ["name": "\(name)"])
-    watchCertificate()
+    watchCertificates()
   }
 
   /// Returns once the handlers are in place, so that no signal ends a process that has opened its files.
@@ -101,14 +101,19 @@ struct RunningNode: Sendable {
 
   private static func hasExpired(_ tls: TLSContext) -> Bool { tls.validityLeft.map { $0 <= .zero } ?? false }
 
-  /// Warns before the certificate expires. Existing connections survive that, but new ones fail one by one.
-  private func watchCertificate() {
-    let (loop, tls, logger) = (environment.loops.loops[0], environment.clientTLS, environment.logger)
+  /// Warns before certificates expire. Existing connections survive that, but new ones fail one by one.
+  private func watchCertificates() {
+    let (loop, tls, logger) = (environment.loops.loops[0], serverTLS, environment.logger)
     let look: @Sendable () -> Void = {
-      guard let left = tls.validityLeft, left < Self.renewalTime else { return }
-      logger.warning(
-        "the certificate or its authority ends soon, or has ended: put a new one in its place, and send SIGHUP",
-        ["days_left": .init(left.milliseconds / 86_400_000)])
+      let lifetimes = [
+        ("the certificate or its authority", tls.validityLeft),
+        ("the clients' authority", tls.clientAuthorityValidityLeft),
+      ]
+      for case (let name, let left?) in lifetimes where left < Self.renewalTime {
+        logger.warning(
+          "\(name) ends soon, or has ended: put a new one in its place, and send SIGHUP",
+          ["days_left": .init(left.milliseconds / 86_400_000)])
+      }
     }
     loop.execute { _ = loop.schedule(every: .seconds(86_400), look) }
     look()
@@ -194,7 +199,7 @@ struct RunningNode: Sendable {
     var tls = TLSConfiguration(
       certificatePath: configuration.value(NodeKeys.certificate), keyPath: configuration.value(NodeKeys.privateKey),
       nodeAuthorityPath: configuration.value(NodeKeys.nodeAuthority),
-      clientAuthorityPath: configuration.value(NodeKeys.clientAuthority), ownAuthority: .node)
+      clientAuthorityPath: configuration.value(NodeKeys.clientAuthority), isNode: true)
     tls.ownURI = "\(name)"
     // The host under which other nodes reach this one. Coordinators are reached as those nodes' configuration says.
     if name.role != .coordinator, let host = listeners.first?.advertised?.host { tls.ownHosts = [host] }
