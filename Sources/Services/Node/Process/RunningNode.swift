@@ -106,12 +106,15 @@ struct RunningNode: Sendable {
     let (loop, tls, logger) = (environment.loops.loops[0], serverTLS, environment.logger)
     let look: @Sendable () -> Void = {
       let lifetimes = [
-        ("the certificate or its authority", tls.validityLeft),
-        ("the clients' authority", tls.clientAuthorityValidityLeft),
+        ("the certificate or its authority", tls.validityLeft, "put a new one in its place, and send SIGHUP"),
+        (
+          "the clients' authority", tls.clientAuthorityValidityLeft,
+          "append a new one to its file, send SIGHUP, and issue new certificates to the clients"
+        ),
       ]
-      for case (let name, let left?) in lifetimes where left < Self.renewalTime {
+      for case (let name, let left?, let advice) in lifetimes where left < Self.renewalTime {
         logger.warning(
-          "\(name) ends soon, or has ended: put a new one in its place, and send SIGHUP",
+          "\(name) ends soon, or has ended: \(advice)",
           ["days_left": .init(left.milliseconds / 86_400_000)])
       }
     }
