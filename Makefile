@@ -17,8 +17,15 @@ SMALL := -Xlinker --no-export-dynamic \
 # Link-time optimization inlines across modules, which saves a sixth of a small request's time. It takes minutes, and
 # `make LTO=` does without. Line tables are enough for backtraces and profiles.
 LTO ?= full
-FAST := $(if $(LTO),--experimental-lto-mode=$(LTO) -Xswiftc -gline-tables-only) -Xswiftc -enforce-exclusivity=unchecked
-RELEASE := -c release --static-swift-stdlib -Xswiftc -use-ld=lld $(FAST) $(SMALL) $(STRICT)
+# It is guided by counts of the hot paths, which saves another tenth. Functions that have changed since `make profile` do
+# without, silently, and no name depends on the folder of the build.
+HOT_PATHS := .build/hot-paths.profdata
+PGO = -fprofile-use=$(HOT_PATHS)
+GUIDED = $(addprefix -Xswiftc -Xclang-linker -Xswiftc ,$(PGO) -Wno-backend-plugin -mllvm -static-func-full-module-prefix=false)
+FAST = $(if $(LTO),--experimental-lto-mode=$(LTO) -Xswiftc -gline-tables-only $(GUIDED)) -Xswiftc -enforce-exclusivity=unchecked
+RELEASE = -c release --static-swift-stdlib -Xswiftc -use-ld=lld $(FAST) $(SMALL) $(STRICT)
+# The toolchain's own: another one in the PATH may not know its format.
+PROFDATA = $(shell swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)".*|\1|p')/../../bin/llvm-profdata
 BIN := .build/release
 PROGRAMS := newswire newswire-coordinator newswire-broker newswire-group-coordinator
 
@@ -39,8 +46,23 @@ deps: ## install what the machine lacks (as root; else say how)
 	@deploy/deps
 
 .PHONY: build
-build: deps ## the release build of all programs
+build: deps $(if $(LTO),$(HOT_PATHS)) ## the release build of all programs
 	swift build $(RELEASE)
+
+# SwiftPM does not see that the programs depend on it, but links those that are missing.
+$(HOT_PATHS): deploy/hot-paths.txt | deps
+	@mkdir -p $(@D)
+	@grep -v '^#' $< | tr ' ' '\n' >$@.text
+	@"$(PROFDATA)" merge $@.text --output $@.new
+	@rm -f $@.text $(addprefix .build/release/,$(PROGRAMS))
+	@mv $@.new $@
+
+.PHONY: profile
+profile: override LTO = full
+profile: PGO = -fprofile-generate -mllvm -vp-counters-per-site=8
+profile: deps ## count the hot paths anew, for the optimizer of release builds
+	swift build $(RELEASE) --scratch-path .build/counting
+	@NEWSWIRE_BIN=.build/counting/release "$$(Tests/python-environment)" Tests/Bench/hot-paths "$(PROFDATA)" deploy/hot-paths.txt
 
 .PHONY: run
 run: build ## start a cluster, send a real file through it, compare (INPUT=FILE, NEWSWIRE_DATA=DIR)
