@@ -16,7 +16,7 @@ from Harness.cluster import Cluster, programs, read_bytes, until  # noqa: E402
 from Harness.stubs import broker, types  # noqa: E402
 from servers import say  # noqa: E402
 
-__all__ = ["OneBroker", "Probed", "broker", "grpc", "read_bytes", "say", "signal", "types", "until"]
+__all__ = ["OneBroker", "Probed", "broker", "grpc", "programs", "read_bytes", "say", "signal", "types", "until"]
 
 PROBED = 20
 
