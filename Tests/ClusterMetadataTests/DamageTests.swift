@@ -385,6 +385,13 @@ struct DamageTests {
     }
     #expect(try state(cluster).leader == BrokerID(1) && state(cluster).isr == ids(1))
     #expect(try refusals() == [.notEnoughReplicas, .notEnoughReplicas])
+    // The minimum of a move that is under way must not count for the one that replaces it.
+    let earlier = ReassignPartitions(moves: [
+      .init(.init(topic: .name("orders"), partition: place.partition), to: ids(2, 3))
+    ])
+    try cluster.ask(.reassignPartitions(earlier))
+    #expect(try state(cluster).target == ids(2, 3))
+    #expect(try refusals().first == .notEnoughReplicas)
     try cluster.heartbeat(1)
     #expect(try refusals() == [nil, nil])
   }

@@ -27,10 +27,9 @@ extension Draft {
   private func moving(
     _ place: TopicPartition, _ state: PartitionState, to target: [BrokerID]
   ) throws(Refusal) -> PartitionState {
-    let circumstances = circumstances(place.topic, state)
-    let moved = try state.moving(to: target, in: circumstances, name(place))
+    let moved = try state.moving(to: target, in: circumstances(place.topic, state), name(place))
     guard let leader = state.leader, reportedDamage[leader]?.contains(place) == true,
-      moved.settled(in: circumstances).replicas.count < moved.replicas.count
+      moved.settled(in: circumstances(place.topic, moved)).replicas.count < moved.replicas.count
     else { return moved }
     throw Refusal(
       .notEnoughReplicas,
