@@ -226,7 +226,7 @@ struct TLSContextTests {
     }
   }
 
-  @Test("a client takes renewed files by itself once its certificate is about to expire")
+  @Test("a client takes renewed files by itself once its certificate is about to expire, and a node does not")
   func expiring() throws {
     let files = try Files()
     func issue(validFor seconds: Int) throws {
@@ -235,11 +235,15 @@ struct TLSContextTests {
       files.folder.write("broker.key", issued.key)
     }
     try issue(validFor: 60)
-    let context = try TLSContext(.client, files.server)
+    var configuration = files.server
+    let node = try TLSContext(.client, configuration)
+    configuration.isNode = false
+    let client = try TLSContext(.client, configuration)
     for seconds in [1800, 3000] {
       try issue(validFor: seconds)
-      context.reloadIfExpiring()
-      #expect((Duration.seconds(1200) ... .seconds(1800)).contains(try #require(context.validityLeft)))
+      for context in [client, node] { context.reloadIfExpiring() }
+      #expect((Duration.seconds(1200) ... .seconds(1800)).contains(try #require(client.validityLeft)))
+      #expect(try #require(node.validityLeft) <= .seconds(60))
     }
   }
 

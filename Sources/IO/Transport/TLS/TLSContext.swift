@@ -39,7 +39,7 @@ public final class TLSContext: Sendable {
   /// Loads the files again if the certificate is about to expire: they may have been renewed. Not for a node, whose
   /// listeners would keep the old one without any alarm.
   func reloadIfExpiring() {
-    if configuration.ownURI == nil, let left = validityLeft, left < .seconds(600) { try? reload() }
+    if !configuration.isNode, let left = validityLeft, left < .seconds(600) { try? reload() }
   }
 
   /// How long this side's certificate remains valid, negative once it has expired; nil if there is none. For a

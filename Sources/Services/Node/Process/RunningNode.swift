@@ -72,9 +72,9 @@ struct RunningNode: Sendable {
     let metrics = try NodeKeys.address(configuration.value(metricsKey), of: metricsKey, in: configuration)
     metricsServer = try MetricsServer(
       host: metrics.host, port: metrics.port, metrics: environment.metrics,
-      ailments: { [environment, service] in
+      ailments: { [environment, service, serverTLS] in
         (environment.health.isServing("") == true ? [] : ["the node is not ready yet"])
-          + (Self.hasExpired(environment.clientTLS) ? ["the node's certificate or its authority has expired"] : [])
+          + (Self.hasExpired(serverTLS) ? ["the node's certificate or its authority has expired"] : [])
           + service.ailments
       })
     try await service.start(listeners: advertised)
@@ -184,11 +184,12 @@ struct RunningNode: Sendable {
 
   private func reloadCertificates() {
     do {
-      try serverTLS.reload()
+      // The server's comes last: alarms go by it, and must not end while the other one is old.
       try environment.clientTLS.reload()
+      try serverTLS.reload()
       environment.logger.info(
         "certificates reloaded",
-        ["days_left": .init((environment.clientTLS.validityLeft?.milliseconds ?? 0) / 86_400_000)])
+        ["days_left": .init((serverTLS.validityLeft?.milliseconds ?? 0) / 86_400_000)])
     } catch {
       environment.logger.error("certificates cannot be reloaded; the old ones stay in use", ["cause": "\(error)"])
     }
