@@ -40,8 +40,8 @@ extension NewswireV1 {
   /// election chose a leader without them. To check before continuing, call Consume with `until_end` from the offset after
   /// the last acknowledged record, with the `leader_epoch` of its acknowledgement. If records are lost, the error shows
   /// where the loss begins: FENCED_LEADER_EPOCH in `end_offset`, OFFSET_OUT_OF_RANGE in a lower `log_end_offset`. If the
-  /// call returns records, nothing is lost. A request whose response was lost may be in the log even if its retry is
-  /// refused with UNKNOWN_PRODUCER_ID. Sending it again in the next epoch can then write it twice.
+  /// call returns records, nothing is lost (but see docs/limits.md). A request whose response was lost may be in the log
+  /// even if its retry is refused with UNKNOWN_PRODUCER_ID. Sending it again in the next epoch can then write it twice.
   public struct ProducerState: Message {
     /// The producer's id, from AllocateProducer; never 0. Ids from 2^62 are reserved for the cluster.
     public var producerID: Int64 = 0
@@ -291,8 +291,8 @@ extension NewswireV1 {
     public var partition: Int32? = nil
     /// Where to start. Default: the beginning.
     public var start: OneOfStart? = nil
-    /// The leader epoch of the record before `offset`, as read by the client. If the log has diverged since, the call
-    /// fails for good with FENCED_LEADER_EPOCH, and an `end_offset` from which on the records it has read are lost.
+    /// The `leader_epoch` of the response (not of the batch) with the record before `offset`. If the log has diverged
+    /// since, the call fails for good with FENCED_LEADER_EPOCH, and an `end_offset` from which on records read are lost.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
