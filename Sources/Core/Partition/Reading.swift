@@ -84,7 +84,7 @@ extension Partition {
     if case .leader(let leadership) = role { leadership.highWatermark >= leadership.startOffset } else { true }
   }
 
-  /// The refusal for a reader whose last record before `offset` was written in `epoch`, if the log has since diverged.
+  /// The refusal for a reader that was served the records before `offset` in `epoch`, if the log has since diverged.
   public func divergence(
     of epoch: LeaderEpoch?, before offset: Offset, in epochs: LeaderEpochHistory
   ) -> Refusal? {

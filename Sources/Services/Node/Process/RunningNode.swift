@@ -184,9 +184,9 @@ struct RunningNode: Sendable {
 
   private func reloadCertificates() {
     do {
-      // The server's comes last: alarms go by it, and must not end while the other one is old.
-      try environment.clientTLS.reload()
+      // The server's reads more files. It comes first, so that a bad one changes nothing.
       try serverTLS.reload()
+      try environment.clientTLS.reload()
       environment.logger.info(
         "certificates reloaded",
         ["days_left": .init((serverTLS.validityLeft?.milliseconds ?? 0) / 86_400_000)])

@@ -4,7 +4,7 @@ internal import Model
 /// One partition on another broker. Keeps the answers that its relay brings until the caller takes them.
 final class RemoteSource: ConsumeSource {
   let place: TopicPartition
-  /// The leader epoch of the record before the first one to read, if the caller has named it.
+  /// The leader epoch in which the caller has read the record before the first one, if the caller has named it.
   let leaderEpoch: LeaderEpoch?
   let relay: any ReadRelay
   /// Where the answers so far end.
