@@ -18,6 +18,7 @@ public final class History {
   private var members: [GroupMemberClient] = []
   private let topic = TopicID(high: 7, low: 7)
   private let offsetsTopic = TopicID(high: 8, low: 8)
+  static let compactedTopic = "state"
   private static let group = "readers"
 
   /// How long faults are injected.
@@ -53,12 +54,7 @@ public final class History {
     world.run(until: world.now + .seconds(1))
     startClients()
     let injector = FaultInjector(cluster, members: members)
-    let planned = PlannedFault.plan(plan, seed: seed, during: Self.faultsDuration)
-    injector.schedule(planned.filter { plan.faultNumbers?.contains($0.number) ?? true })
-    if plan.faults.contains(.loss) { world.network.loss = 0.002 }
-    if plan.faults.contains(.duplicate) { world.network.duplication = 0.002 }
-    if plan.faults.contains(.delay) { world.network.lateness = plan.lateness }
-    world.network.reorders = plan.faults.contains(.reorder)
+    injector.begin(plan.varied(by: seed), seed: seed, during: Self.faultsDuration)
     world.run(until: world.now + Self.faultsDuration)
     injector.end()
     cluster.heal()
@@ -98,6 +94,7 @@ public final class History {
         "cleanup.policy": "compact", "delete.retention.ms": "\(2000 + 3000 * (seed % 3))",
         "min.cleanable.dirty.ratio": seed % 2 == 0 ? "0.1" : "0.5",
         "min.compaction.lag.ms": seed % 5 == 0 ? "2000" : "0",
+        "max.compaction.lag.ms": seed % 4 == 1 ? "3000" : "\(Int64.max)",
       ],
       [
         ["cleanup.policy": "delete", "retention.bytes": "8192"],
@@ -107,7 +104,7 @@ public final class History {
     ]
     return rules.prefix(max(0, min(plan.cleanedPartitions, plan.partitions - 1))).enumerated().map { index, rules in
       .init(
-        id: TopicID(high: 9, low: UInt64(index)), name: index == 0 ? "state" : "recent", partitionCount: 1,
+        id: TopicID(high: 9, low: UInt64(index)), name: index == 0 ? Self.compactedTopic : "recent", partitionCount: 1,
         replicationFactor: min(3, plan.brokers), overrides: rules)
     }
   }
@@ -135,11 +132,18 @@ public final class History {
     let ids = cluster.machines.map(\.id)
     // With fewer partitions, a producer's share would take longer than the run even with few faults.
     let each = max(1, plan.batches / max(plan.partitions, 4) / 2)
+    let faultsEnd = world.now + Self.faultsDuration
     for (index, place) in places.enumerated() {
+      let isKeyed = place.topic != topic
       for half in 0..<2 {
         producers.append(
           ProducerClient(
-            2 * index + half, place: place, operations: each, isKeyed: place.topic != topic, brokers: ids, in: world))
+            2 * index + half, place: place, operations: each, isKeyed: isKeyed, pausingUntil: faultsEnd, brokers: ids,
+            in: world))
+      }
+      // Some partitions must be idle at times.
+      if world.chance(0.4) {
+        _ = HastyProducerClient(4000 + index, place: place, isKeyed: isKeyed, until: faultsEnd, brokers: ids, in: world)
       }
       if place.topic == topic {
         consumers.append(ConsumerClient(1000 + index, place: place, brokers: ids, in: world))
@@ -227,6 +231,17 @@ public final class History {
       }
       for (broker, replica) in replicas(of: place) where replica.storage.log.logEndOffset < end {
         return (place, "\(place) on broker \(broker) ends at \(replica.storage.log.logEndOffset), not \(end)")
+      }
+    }
+    return firstLeftover()
+  }
+
+  /// The first replica whose files are still there, although it has been moved away or its topic deleted.
+  private func firstLeftover() -> (TopicPartition, String)? {
+    for machine in cluster.machines {
+      for (place, _) in machine.folders.flatMap(\.sortedDisks)
+      where cluster.coordinator?.image.partition(place)?.hasReplica(on: machine.id) != true {
+        return (place, "broker \(machine.id) still has the files of \(place)")
       }
     }
     return nil

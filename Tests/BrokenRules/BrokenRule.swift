@@ -25,6 +25,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
   case takesMissingForNew = "a log that has vanished is taken for one that was never created"
   case trustsUnsynced = "a log that is never synced counts as whole after a crash"
   case cutsHollowLogs = "a compacted log is kept where an unclean election cuts its newer records"
+  case hidesLosses = "readers are not told of records that an unclean election has lost"
 
   /// The wiring that breaks the rule.
   func wiring() -> Wiring {
@@ -47,6 +48,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
     case .takesMissingForNew: TakesMissingForNew()
     case .trustsUnsynced: TrustsUnsynced()
     case .cutsHollowLogs: CutsHollowLogs()
+    case .hidesLosses: HidesLosses()
     }
   }
 
@@ -55,7 +57,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
     var plan = HistoryPlan()
     switch self {
     case .takesMissingForNew: plan.faults = [.vanish, .kill]
-    case .cutsHollowLogs: (plan.faults, plan.faultCount) = ([.unclean], 8)
+    case .cutsHollowLogs, .hidesLosses: (plan.faults, plan.faultCount) = ([.unclean], 8)
     case .ignoresBrokerEpoch:
       // Replicas are lost and come back with less data, while messages about their earlier state are still in transit.
       (plan.faults, plan.groupMembers) = ([.vanish, .disk, .kill, .slow, .cut], 0)
@@ -254,4 +256,8 @@ private final class FeedsWhoMissedMarks: Wiring {
 
 private final class CutsHollowLogs: Wiring {
   override var copiesHollowLogs: Bool { false }
+}
+
+private final class HidesLosses: Wiring {
+  override var tellsOfLosses: Bool { false }
 }

@@ -6,8 +6,9 @@ import Simulation
 /// This is a program and not a test, because it needs an optimised build to finish within seconds.
 @main
 enum Main {
-  /// The maximum number of runs in which a broken rule must be detected.
-  private static let historiesMax: UInt64 = 2000
+  /// The maximum number of runs in which a broken rule must be detected: as many as `make test-simulation` makes. A rule that
+  /// needs more shows a situation that the simulator reaches too seldom.
+  private static let historiesMax: UInt64 = 500
 
   static func main() {
     let unnoticed = BrokenRule.allCases.filter { !isNoticed($0) }

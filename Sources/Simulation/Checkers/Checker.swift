@@ -1,5 +1,6 @@
 import ClusterMetadata
 import Model
+import Partition
 import RecordBatch
 import SegmentedLog
 
@@ -39,8 +40,7 @@ final class Checker {
     /// The end of the acknowledged records as of each leader epoch, in order.
     var ends: [(epoch: LeaderEpoch, end: Offset)] = []
     var batches: [Offset: Content] = [:]
-    /// The next sequence number of each producer.
-    var sequences: [ProducerID: Int32] = [:]
+    var sequences = ProducerSequences()
   }
 
   private unowned let world: World
@@ -158,15 +158,9 @@ final class Checker {
     let header = batch.header
     known.batches[header.baseOffset] = Content(header)
     known.end = header.nextOffset
-    guard let stamp = header.producer, stamp.baseSequence >= 0 else { return }
-    let next = known.sequences[stamp.id] ?? (known.start > .zero ? stamp.baseSequence : 0)
-    guard stamp.baseSequence == next else {
-      return world.violate(
-        "IdempotentOnce", place,
-        "producer \(stamp.id) wrote number \(stamp.baseSequence) to \(place) at \(header.baseOffset), where "
-          + "\(next) is next")
+    if let fault = known.sequences.take(header, mayBeginLate: known.start > .zero) {
+      world.violate("IdempotentOnce", place, "\(place) has \(fault)")
     }
-    known.sequences[stamp.id] = next + header.lastOffsetDelta + 1
   }
 
   private func compare(_ era: Era, _ batches: ArraySlice<SimulatedLog.Stored>, at broker: BrokerID) {
@@ -212,8 +206,54 @@ final class Checker {
 
   /// True if the producer's records up to the end of the batch are committed. They are committed in sequence order.
   private func hasCommitted(_ batch: RecordBatchHeader, in known: Committed) -> Bool {
-    guard let stamp = batch.producer, let next = known.sequences[stamp.id] else { return known.start > .zero }
+    guard let stamp = batch.producer, let next = known.sequences.next(of: stamp) else { return known.start > .zero }
     return next > stamp.baseSequence + batch.lastOffsetDelta
+  }
+
+  /// Checks an acks=leader answer: it names the offset at which its leader has written the batch.
+  func written(_ place: TopicPartition, _ answer: ProduceAcknowledgement, checksum: UInt32) {
+    let batch = answer.baseOffset.flatMap { contents[EpochPlace(place: place, epoch: answer.leaderEpoch, offset: $0)] }
+    guard batch?.header.checksum != checksum || batch?.header.nextOffset != answer.nextOffset else { return }
+    world.violate(
+      "OffsetsAreDense", place, "a batch is not before \(answer.nextOffset) of \(place), as its answer says")
+  }
+
+  /// Checks that a search by time has found the first record that is recent enough.
+  func searched(
+    _ place: TopicPartition, for time: Timestamp, below limit: Offset, found: Offset?, in storage: SimulatedLog
+  ) {
+    world.count(.timeSearches)
+    let offsets = storage.log.logStartOffset..<max(limit, storage.log.logStartOffset)
+    let first = storage.batches.lazy.filter { $0.header.maxTimestamp >= time }.flatMap(SimulatedLog.records(of:))
+      .first { $0.timestamp >= time && offsets.contains($0.offset) }
+    guard found != first?.offset else { return }
+    let texts = [found, first?.offset].map { $0.map { "offset \($0)" } ?? "nothing" }
+    world.violate("TimesAreFound", place, "a search for \(time) in \(place) found \(texts[0]), not \(texts[1])")
+  }
+
+  /// Checks that a reader is served only if what it read last is still part of the log. It cannot be told if that was
+  /// replaced by records of no later epoch than the one in which it read (docs/limits.md).
+  func readOn(_ place: TopicPartition, in epoch: LeaderEpoch, after last: LastRead) {
+    let era = world.eras[place, epoch]
+    guard era.number > world.eras[place, last.epoch].number, !isReadable(last.batch, in: era),
+      let known = committed[era]
+    else { return }
+    let end = last.batch.header.nextOffset
+    guard !known.batches.values.contains(where: { $0.nextOffset >= end && $0.epoch ?? .zero <= last.epoch }) else {
+      return
+    }
+    world.violate(
+      "ReadsAreCommitted", place,
+      "a consumer was not told that the batch at \(last.batch.header.baseOffset) of \(place) has been lost")
+  }
+
+  /// Checks that a reader is told of lost records only across an unclean election.
+  func toldOfLoss(_ place: TopicPartition, in epoch: LeaderEpoch, _ last: LastRead) {
+    world.count(.divergencesTold)
+    guard world.eras[place, epoch] == world.eras[place, last.epoch] else { return }
+    world.violate(
+      "ReadsAreCommitted", place,
+      "a consumer was told that the batch at \(last.batch.header.baseOffset) of \(place) has been lost")
   }
 
   /// Checks *ReadsAreCommitted*.

@@ -4,7 +4,7 @@ import RecordBatch
 import SegmentedLog
 
 /// A consumer of a cleaned partition. It repeatedly reads the partition from start to end, and has the latest record
-/// that it found for each key compared with what was written.
+/// that it found for each key compared with what was written. Most passes go on at the end for a while, partly at followers.
 final class CleanedConsumerClient: PartitionClient {
   /// The state of the log that an answer came from.
   private struct Source: Hashable {
@@ -24,35 +24,43 @@ final class CleanedConsumerClient: PartitionClient {
   private struct Pass {
     let start: Offset
     var offset: Offset
+    var last: LastRead?
     var view = KeyedView()
     let source: Source
     var isOfOneLog = true
+    var isAtEnd = false
   }
 
+  private let brokers: [BrokerID]
   private var pass: Pass?
   /// The end of the furthest pass.
   private(set) var end = Offset.zero
 
   override init(_ index: Int, place: TopicPartition, brokers: [BrokerID], in world: World) {
+    self.brokers = brokers
     super.init(index, place: place, brokers: brokers, in: world)
     poll()
   }
 
   private func poll() {
-    world.after(pass == nil ? world.milliseconds(200...1500) : world.milliseconds(5...60), self) { [self] in fetch() }
+    world.after(pass?.isAtEnd ?? true ? world.milliseconds(200...1500) : world.milliseconds(5...60), self) { [self] in
+      fetch()
+    }
   }
 
   private func fetch() {
     world.count(.operations)
-    let from = pass?.offset
-    world.call(from: self, to: .broker(leader), timeout: .milliseconds(800)) { [place] process, reply in
+    let (from, last) = (pass?.offset, pass?.last)
+    let mayFollow = pass?.isAtEnd == true && world.chance(0.3)
+    let asked = mayFollow ? brokers[world.pick(0...brokers.count - 1)] : leader
+    world.call(from: self, to: .broker(asked), timeout: .milliseconds(800)) { [place] process, reply in
       guard let broker = process as? BrokerProcess, let replica = broker.replica(place) else {
         return reply(Result<Answer, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
       }
       // A new pass begins at the log's start.
       let start = from ?? replica.partition.log.logStartOffset
       reply(
-        replica.read(from: start).map { batches, bounds in
+        replica.read(from: start, after: last, mayFollow: mayFollow).map { batches, bounds in
           Answer(
             batches: batches,
             source: Source(
@@ -64,6 +72,7 @@ final class CleanedConsumerClient: PartitionClient {
       switch answer {
       case .success(let answer)?: take(answer, from: from)
       case .failure(let refusal)? where refusal.reason == .offsetOutOfRange: outOfRange(refusal)
+      case .failure(let refusal)? where refusal.metadata["end_offset"] != nil: pass = nil
       case .failure, nil: findLeader()
       }
       poll()
@@ -85,16 +94,18 @@ final class CleanedConsumerClient: PartitionClient {
       }
       pass.view.take(batch, from: pass.start)
       pass.offset = batch.header.nextOffset
+      pass.last = LastRead(batch: batch, epoch: answer.source.leaderEpoch)
     }
+    pass.isAtEnd = pass.offset >= world.checker.committedEnd(era)
     self.pass = pass
     // The pass can be checked only when it has covered everything acknowledged.
-    guard pass.offset >= world.checker.committedEnd(era) else { return }
+    guard pass.isAtEnd else { return }
     world.count(.cleanedReads)
     if pass.isOfOneLog { world.count(.strictReads) }
     world.cleaningChecker.check(
       era, pass.view, pass.start..<pass.offset, isStrict: pass.isOfOneLog, "a consumer that read from \(pass.start)")
     end = max(end, pass.offset)
-    self.pass = nil
+    if world.chance(0.4) { self.pass = nil }
   }
 
   /// Starts a new pass: the next offset has been deleted, or lost in an unclean election. Any other reason for being out of range is a violation.

@@ -2,14 +2,22 @@ import Model
 import Partition
 import RecordBatch
 
+/// The last batch that a consumer has read, and the leader epoch in which it was served.
+struct LastRead {
+  let batch: SimulatedLog.Stored
+  let epoch: LeaderEpoch
+}
+
 /// A consumer that reads one partition from its beginning. It checks that no record is missing or duplicated, and that
-/// each producer's records arrive in order.
+/// each producer's records arrive in order. Some of its reads go to any broker, which may be a follower.
 final class ConsumerClient: PartitionClient {
   private(set) var offset = Offset.zero
-  /// The next sequence number of each producer.
-  private var sequences: [ProducerID: Int32] = [:]
+  private var sequences = ProducerSequences()
+  private var last: LastRead?
+  private let brokers: [BrokerID]
 
   override init(_ index: Int, place: TopicPartition, brokers: [BrokerID], in world: World) {
+    self.brokers = brokers
     super.init(index, place: place, brokers: brokers, in: world)
     poll()
   }
@@ -20,39 +28,34 @@ final class ConsumerClient: PartitionClient {
 
   private func fetch() {
     world.count(.operations)
-    let from = offset
-    world.call(from: self, to: .broker(leader), timeout: .milliseconds(800)) { [place] process, reply in
+    let (from, last, mayFollow) = (offset, last, world.chance(0.3))
+    let broker = mayFollow ? brokers[world.pick(0...brokers.count - 1)] : leader
+    world.call(from: self, to: .broker(broker), timeout: .milliseconds(800)) { [place] process, reply in
       guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<[SimulatedLog.Stored], Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
+        return reply(Result<BrokerReplica.Read, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
       }
-      reply(replica.read(from: from).map(\.batches))
+      reply(replica.read(from: from, after: last, mayFollow: mayFollow))
     } completion: { [self] answer in
       switch answer {
-      case .success(let batches)?: for batch in batches { take(batch.header) }
+      case .success(let read)?: for batch in read.batches { take(batch, in: read.bounds.leaderEpoch) }
       case .failure(let refusal)? where refusal.reason == .offsetOutOfRange:
         world.violate(
           "ReadsAreCommitted", place, "a consumer at \(from) was told that it is out of range: \(refusal.message)")
-      case .failure, nil: findLeader()
+      case .failure, nil: if !mayFollow { findLeader() }
       }
       poll()
     }
   }
 
-  private func take(_ header: RecordBatchHeader) {
+  private func take(_ batch: SimulatedLog.Stored, in epoch: LeaderEpoch) {
+    let header = batch.header
     guard header.nextOffset > offset else { return }
     world.count(.batchesRead)
     guard header.baseOffset == offset else {
       return world.violate("OffsetsAreDense", place, "a consumer at \(offset) was given \(header.baseOffset) next")
     }
     offset = header.nextOffset
-    guard let stamp = header.producer else { return }
-    let next = sequences[stamp.id] ?? 0
-    guard stamp.baseSequence == next else {
-      return world.violate(
-        "IdempotentOnce", place,
-        "a consumer read number \(stamp.baseSequence) of producer \(stamp.id) at \(header.baseOffset), where \(next) is next"
-      )
-    }
-    sequences[stamp.id] = next + header.lastOffsetDelta + 1
+    last = LastRead(batch: batch, epoch: epoch)
+    if let fault = sequences.take(header) { world.violate("IdempotentOnce", place, "a consumer read \(fault)") }
   }
 }

@@ -26,11 +26,33 @@ class PartitionClient: Process {
   }
 }
 
+/// A client that writes to one partition.
+class WritingClient: PartitionClient {
+  private var recordsCount: Int32 = 0
+
+  /// A batch of `count` records with values that no other has. Of those with keys, some are tombstones.
+  func batch(of count: Int, isKeyed: Bool, producer: ProducerStamp?) throws -> [UInt8] {
+    var builder = RecordBatchBuilder()
+    for _ in 0..<count {
+      recordsCount += 1
+      let value = withUnsafeBytes(of: (Int64(address.number), recordsCount)) { Array($0.prefix(12)) }
+      let age = world.chance(0.1) ? Int64(world.pick(1...3000)) : 0
+      let time = Timestamp(world.timestamp.rawValue - age)
+      let isDeletion = isKeyed && world.chance(0.25)
+      builder.append(key: isKeyed ? [key()] : nil, value: isDeletion ? nil : value, timestamp: time)
+    }
+    return try builder.build(producer: producer)
+  }
+
+  /// Some keys are rarely written, so that the loss of a value is not covered up by the next one.
+  private func key() -> UInt8 { UInt8(world.chance(0.75) ? world.pick(0...15) : world.pick(16...99)) }
+}
+
 /// An idempotent producer for one partition, which repeats each request until it is answered.
 ///
 /// At most five requests are in flight. Most contain one batch; some contain more than a leader remembers of a
-/// producer.
-final class ProducerClient: PartitionClient {
+/// producer. Now and then it gives up what is in flight, and begins another epoch.
+final class ProducerClient: WritingClient {
   private final class Request {
     let number: Int
     let batches: [[UInt8]]
@@ -50,6 +72,7 @@ final class ProducerClient: PartitionClient {
   }
 
   private var producer: ProducerID
+  private var epoch = ProducerEpoch(0)
   private var nextSequence: Int32 = 0
   private var pending: [Request] = []
   private(set) var left: Int
@@ -59,10 +82,14 @@ final class ProducerClient: PartitionClient {
   private static let windowMax = 5
   /// True if its records have keys; some of them are then tombstones.
   private let isKeyed: Bool
+  /// Until then it pauses between bursts, so that late faults meet writes too.
+  private let pausesEnd: Instant
 
   init(
-    _ index: Int, place: TopicPartition, operations: Int, isKeyed: Bool, brokers: [BrokerID], in world: World
+    _ index: Int, place: TopicPartition, operations: Int, isKeyed: Bool, pausingUntil pausesEnd: Instant,
+    brokers: [BrokerID], in world: World
   ) {
+    self.pausesEnd = pausesEnd
     producer = ProducerID(Int64(index))
     self.isKeyed = isKeyed
     left = operations
@@ -81,7 +108,8 @@ final class ProducerClient: PartitionClient {
 
   private func proceed() {
     guard left > 0 else { return }
-    world.after(world.milliseconds(1...(isKeyed ? 500 : 80)), self) { [self] in
+    let pauses = !isKeyed && world.now < pausesEnd && world.chance(0.04)
+    world.after(world.milliseconds(1...(pauses ? 6000 : isKeyed ? 500 : 80)), self) { [self] in
       if begun - (pending.first?.number ?? begun) < Self.windowMax { begin() }
       proceed()
     }
@@ -89,6 +117,7 @@ final class ProducerClient: PartitionClient {
 
   private func begin() {
     left -= 1
+    if world.chance(0.02) { raiseEpoch() }
     do {
       let request = try Request(begun, try (0..<(world.chance(0.1) ? world.pick(2...12) : 1)).map { _ in try batch() })
       begun += 1
@@ -98,18 +127,10 @@ final class ProducerClient: PartitionClient {
   }
 
   private func batch() throws -> [UInt8] {
-    var builder = RecordBatchBuilder()
     let count = world.pick(1...3)
-    for index in 0..<count {
-      let value = withUnsafeBytes(of: (producer.rawValue, nextSequence + Int32(index))) { Array($0.prefix(12)) }
-      let time = Timestamp(1_700_000_000_000 + (isKeyed ? world.now.rawValue / 1_000_000 : 0))
-      let isDeletion = isKeyed && world.chance(0.25)
-      builder.append(
-        key: isKeyed ? [UInt8(world.pick(0...19))] : nil, value: isDeletion ? nil : value, timestamp: time)
-    }
-    let stamp = ProducerStamp(id: producer, epoch: ProducerEpoch(0), baseSequence: nextSequence)
+    let stamp = ProducerStamp(id: producer, epoch: epoch, baseSequence: nextSequence)
     nextSequence += Int32(count)
-    return try builder.build(producer: stamp)
+    return try batch(of: count, isKeyed: isKeyed, producer: stamp)
   }
 
   private func send(_ request: Request) {
@@ -130,10 +151,12 @@ final class ProducerClient: PartitionClient {
 
   private func answered(_ request: Request, _ answer: Answer?, wasNext: Bool) {
     let epoch = answer?.epoch ?? .zero
+    let isGivenUp = !pending.contains { $0 === request }
     switch answer?.result {
     case .success(let acknowledgement)?: acknowledged(request, in: epoch, at: acknowledgement.baseOffset)
     // The leader has seen too many batches since to remember the offset of this one.
     case .failure(let refusal)? where refusal.reason == .duplicateSequence: acknowledged(request, in: epoch, at: nil)
+    case _ where isGivenUp: break
     case .failure(let refusal)?
     where [.outOfOrderSequence, .unknownProducerID].contains(refusal.reason) && wasNext
       && world.eras[place, epoch].number > 0:
@@ -150,6 +173,12 @@ final class ProducerClient: PartitionClient {
       findLeader()
       world.after(world.milliseconds(10...150), self) { [self] in send(request) }
     }
+  }
+
+  /// What is pending stays in doubt: it may still be written, but only before the new epoch's first batch.
+  private func raiseEpoch() {
+    world.count(.producerEpochs)
+    (epoch, nextSequence, pending) = (ProducerEpoch(epoch.rawValue + 1), 0, [])
   }
 
   /// Takes another ID, because an unclean election has lost records of this one. What is pending stays in doubt.

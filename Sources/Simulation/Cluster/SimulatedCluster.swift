@@ -38,6 +38,8 @@ final class SimulatedCluster {
 
   var coordinator: CoordinatorProcess? { world.process(at: .coordinator) as? CoordinatorProcess }
 
+  var coordinatorDisk: SimulatedDisk { coordinatorMachine.disk }
+
   func broker(_ machine: BrokerProcess.Machine) -> BrokerProcess? {
     world.process(at: .broker(machine.id)) as? BrokerProcess
   }
@@ -54,7 +56,10 @@ final class SimulatedCluster {
   // MARK: Starting and dying
 
   func startCoordinator() {
-    if coordinator == nil { _ = CoordinatorProcess(coordinatorMachine, in: world) }
+    guard coordinator == nil else { return }
+    // It needs room to start.
+    coordinatorDisk.bytesMax = .max
+    _ = CoordinatorProcess(coordinatorMachine, in: world)
   }
 
   func start(_ machine: BrokerProcess.Machine) {
@@ -163,9 +168,10 @@ final class SimulatedCluster {
     world.after(startAfter, nil) { [unowned self] in start(machine) }
   }
 
-  /// Removes every fault and resumes every paused process.
+  /// Removes every fault but those of clocks, and resumes every paused process.
   func heal() {
     world.network.mendAll()
+    coordinatorDisk.bytesMax = .max
     for machine in machines {
       for folder in machine.folders { folder.heal() }
       mountAll(of: machine)

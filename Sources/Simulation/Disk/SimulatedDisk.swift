@@ -86,6 +86,8 @@ public final class SimulatedDisk: LogStorage {
   private(set) var spoiled: [LogPosition: [UInt8]] = [:]
   /// True if bits have flipped in data that cannot be rebuilt: batches or the manifest.
   private(set) var isSpoiled = false
+  /// True if the last write to the file of epochs has failed.
+  private(set) var mayHaveTornEpochs = false
   /// True if these files have been put aside or unmounted, so that their broker may have held more in another copy.
   var mayBeOutdated = false
 
@@ -253,8 +255,10 @@ public final class SimulatedDisk: LogStorage {
       try replace(file.name, bytes)
     case .writeEpochs(let bytes):
       if size(of: .epochs) == nil { create(LogFile.epochs.name) }
+      mayHaveTornEpochs = true
       try write(LogFile.epochs.name, at: 0, bytes)
       try sync([.epochs])
+      mayHaveTornEpochs = false
     case .truncate(let file, let size):
       try truncate(file.name, to: size)
     case .releaseReserve: break

@@ -75,6 +75,7 @@ final class SimulatedLog {
   /// A record in a batch.
   struct Record: Hashable {
     let offset: Offset
+    let timestamp: Timestamp
     let key: [UInt8]?
     let value: [UInt8]?
   }
@@ -88,7 +89,8 @@ final class SimulatedLog {
       while let record = try? reader.next() {
         records.append(
           Record(
-            offset: record.offset(in: view.header), key: record.key.map { Array(view.storedRecords[$0]) },
+            offset: record.offset(in: view.header), timestamp: record.timestamp(in: view.header),
+            key: record.key.map { Array(view.storedRecords[$0]) },
             value: record.value.map { Array(view.storedRecords[$0]) }))
       }
       return records
@@ -165,7 +167,8 @@ final class SimulatedLog {
   ) throws -> Stored {
     var batch = batch
     var header = try batch.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }
-    let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync != .never, into: &effects)
+    let place = log.append(header, leaderEpoch: leaderEpoch, now: now, sync: sync == .immediately, into: &effects)
+    if sync == .soon { syncSoon() }
     batch.withUnsafeMutableBytes { RecordBatchStamp.stamp($0, baseOffset: place.offset, leaderEpoch: leaderEpoch) }
     header.baseOffset = place.offset
     header.leaderEpoch = leaderEpoch
@@ -245,6 +248,19 @@ final class SimulatedLog {
     ask()
   }
 
+  /// Does what a broker does with a log that has become quiet.
+  func tidy() {
+    if world.chance(0.5) { log.takeCheckpoint(into: &effects) } else { log.shedIndexEntries(into: &effects) }
+    log.shedPositions()
+    ask()
+  }
+
+  private func syncSoon() {
+    world.after(world.milliseconds(1...100), process) { [self] in
+      if !isAbandoned, log.state == .open { sync() }
+    }
+  }
+
   /// Drops the batches of deleted segments.
   func forgetDeleted() {
     let first = log.segmentSummaries.first?.offsets.lowerBound ?? .zero
@@ -281,6 +297,7 @@ final class SimulatedLog {
       ask()
       onProgress?(failure)
       if queue.isEmpty, !isWorking {
+        log.effectsEnded()
         if log.logEndOffset.rawValue.isMultiple(of: 8) { log.rest() }
         let waiting = whenIdle
         whenIdle = []

@@ -4,13 +4,13 @@ import SegmentedLog
 
 /// Injects the planned faults.
 final class FaultInjector {
-  private unowned let cluster: SimulatedCluster
-  private let world: World
+  unowned let cluster: SimulatedCluster
+  let world: World
   private var members: [GroupMemberClient] = []
   private let brokersMax: Int
   /// The faults that were injected, in order.
   private(set) var happened: [InjectedFault] = []
-  private var isOver = false
+  private(set) var isOver = false
 
   init(_ cluster: SimulatedCluster, members: [GroupMemberClient]) {
     self.cluster = cluster
@@ -19,8 +19,20 @@ final class FaultInjector {
     brokersMax = cluster.machines.count + 2
   }
 
-  func schedule(_ faults: [PlannedFault]) {
-    for fault in faults {
+  /// Starts the plan's lasting faults, and schedules the others.
+  func begin(_ plan: HistoryPlan, seed: UInt64, during length: Duration) {
+    if plan.faults.contains(.drift) {
+      for machine in cluster.machines where world.chance(0.6) { machine.clockRate = Int64(world.pick(2...5)) }
+    }
+    if plan.faults.contains(.loss) { world.network.loss = 0.002 }
+    if plan.faults.contains(.duplicate) { world.network.duplication = 0.002 }
+    if plan.faults.contains(.delay) { world.network.lateness = plan.lateness }
+    world.network.reorders = plan.faults.contains(.reorder)
+    world.traceAll(
+      "throughout: \(plan.faults.filter(\.isLasting).map(\.rawValue).sorted()), clock rates \(cluster.machines.map(\.clockRate))"
+    )
+    for fault in PlannedFault.plan(plan, seed: seed, during: length)
+    where plan.faultNumbers?.contains(fault.number) ?? true {
       world.after(fault.at, nil) { [unowned self] in
         guard !isOver else { return }
         var chance = Seeded(fault.seed)
@@ -56,6 +68,7 @@ final class FaultInjector {
       guard let process = cluster.broker(machine), !process.isPaused else { return nil }
       return "\(name) stands still for \(pause(process, chance.milliseconds(100...9000)))"
     case .cut, .oneway: return cut(machine, isOneWay: kind == .oneway, &chance)
+    case .split: return split(&chance)
     case .slow: return slow(machine, &chance)
     case .full: return fill(machine, &chance)
     case .sync:
@@ -76,13 +89,20 @@ final class FaultInjector {
     case .drain: return drain(machine, &chance)
     case .reassign: return reassign(&chance)
     case .bounce: return bounce(machine, &chance)
+    case .factor: return changeFactor(&chance)
     case .minimum: return changeMinimum(&chance)
+    case .policy: return togglePolicy()
     case .unclean: return electUncleanly(&chance)
+    case .prefer:
+      guard let coordinator = cluster.coordinator else { return nil }
+      coordinator.request(.electLeaders(ElectLeaders(partitions: nil))) { _ in }
+      return "the preferred leaders are elected"
+    case .topic: return createOrDeleteTopic(&chance)
     case .add:
       guard cluster.machines.count < brokersMax else { return nil }
       cluster.addBroker()
       return "broker \(cluster.machines.count) added"
-    case .loss, .duplicate, .delay, .reorder: return nil
+    case .drift, .loss, .duplicate, .delay, .reorder: return nil
     }
   }
 
@@ -159,15 +179,27 @@ final class FaultInjector {
     let lines = chosen.flatMap { other in
       (direction == 1 ? [] : [(own, other)]) + (direction == 2 ? [] : [(other, own)])
     }
-    for (from, to) in lines { world.network.cut(from: from, to: to) }
     let duration = chance.milliseconds(100...8000)
+    cut(lines, for: duration)
+    let way = ["in both directions", "towards it", "from it"][direction]
+    return
+      "broker \(machine.id) cut off from \(chosen.count == 1 ? "node \(single.number)" : "all") \(way) for \(duration)"
+  }
+
+  private func split(_ chance: inout Seeded) -> String? {
+    let nodes = cluster.addresses.shuffled(using: &chance)
+    let count = Int.random(in: 1...nodes.count / 2, using: &chance)
+    let duration = chance.milliseconds(1000...12_000)
+    cut(nodes[..<count].flatMap { one in nodes[count...].flatMap { [(one, $0), ($0, one)] } }, for: duration)
+    return "nodes \(nodes[..<count].map(\.number).sorted()) cut off from the others for \(duration)"
+  }
+
+  private func cut(_ lines: [(from: Address, to: Address)], for duration: Duration) {
+    for (from, to) in lines { world.network.cut(from: from, to: to) }
     world.after(duration, nil) { [unowned self] in
       guard !isOver else { return }
       for (from, to) in lines { world.network.mend(from: from, to: to) }
     }
-    let way = ["in both directions", "towards it", "from it"][direction]
-    return
-      "broker \(machine.id) cut off from \(chosen.count == 1 ? "node \(single.number)" : "all") \(way) for \(duration)"
   }
 
   private func slow(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
@@ -182,12 +214,14 @@ final class FaultInjector {
   }
 
   private func fill(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
-    for disk in machine.sortedDisks { disk.bytesMax = disk.usedBytes + Int.random(in: 0...2000, using: &chance) }
+    let isCoordinator = chance.chance(0.2)
+    let disks = isCoordinator ? [cluster.coordinatorDisk] : machine.sortedDisks
+    for disk in disks { disk.bytesMax = disk.usedBytes + Int.random(in: 0...2000, using: &chance) }
     let duration = chance.milliseconds(500...5000)
     world.after(duration, nil) {
-      for disk in machine.sortedDisks { disk.bytesMax = .max }
+      for disk in disks { disk.bytesMax = .max }
     }
-    return "the disk of broker \(machine.id) is full for \(duration)"
+    return "the disk of \(isCoordinator ? "the coordinator" : "broker \(machine.id)") is full for \(duration)"
   }
 
   private func flip(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
@@ -257,96 +291,6 @@ final class FaultInjector {
     let noticedAfter = chance.chance(0.7) ? chance.milliseconds(1...100) : nil
     cluster.crash(machine, withPower: false, noticedAfter: noticedAfter, startAfter: startAfter)
     return "broker \(machine.id) is killed for \(startAfter)"
-  }
-
-  private func drain(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
-    guard let coordinator = cluster.coordinator, coordinator.image.broker(machine.id) != nil else { return nil }
-    // The groups' records would shrink to a single replica, which no fault of a disk could then be allowed to hit.
-    guard coordinator.image.brokers.count(where: { !$0.isDraining && $0.id != machine.id }) >= 2 else { return nil }
-    coordinator.request(.drainBroker(machine.id, isDraining: true, validateOnly: false)) { _ in }
-    let duration = chance.milliseconds(500...10_000)
-    world.after(duration, nil) { [unowned self] in endDrain(of: machine) }
-    return "broker \(machine.id) is drained for \(duration)"
-  }
-
-  /// Moves a partition to other brokers, or cancels its move.
-  private func reassign(_ chance: inout Seeded) -> String? {
-    guard let coordinator = cluster.coordinator,
-      let (place, state) = coordinator.image.partitions(where: { _ in true }).randomElement(using: &chance)
-    else { return nil }
-    let isEnding = chance.chance(0.2)
-    let brokers = cluster.machines.map(\.id).shuffled(using: &chance).prefix(state.replicas.count)
-    move(place, to: isEnding ? [] : Array(brokers))
-    return isEnding ? "the move of \(place) is ended" : "\(place) is moved to \(Array(brokers))"
-  }
-
-  /// Has a broker learn of two moves at once, so that its replica seems to stay.
-  private func bounce(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {
-    guard let (place, state) = cluster.coordinator?.image.partitions(on: machine.id).randomElement(using: &chance),
-      let other = cluster.machines.filter({ !state.hasReplica(on: $0.id) }).randomElement(using: &chance)
-    else { return nil }
-    let brokers = state.replicas.map(\.broker).filter { !state.adding.contains($0) }
-    let duration = chance.milliseconds(300...3000)
-    world.network.cut(from: .coordinator, to: .broker(machine.id))
-    move(place, to: brokers.map { $0 == machine.id ? other.id : $0 })
-    world.after(duration, nil) { [unowned self] in
-      guard !isOver else { return }
-      move(place, to: brokers)
-      world.network.mend(from: .coordinator, to: .broker(machine.id))
-    }
-    return "\(place) leaves broker \(machine.id) for \(duration), which does not hear of it"
-  }
-
-  private func move(_ place: TopicPartition, to brokers: [BrokerID]) {
-    let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
-    cluster.coordinator?.request(.reassignPartitions(ReassignPartitions(moves: [.init(target, to: brokers)]))) { _ in }
-  }
-
-  /// Lets one replica fall behind, and then leaves it as the only one alive.
-  private func electUncleanly(_ chance: inout Seeded) -> String? {
-    guard cluster.flush == .disk, let image = cluster.coordinator?.image,
-      let topic = image.topics(limit: .max).filter({ !$0.name.isInternal && $0.configuration.isCleanedInHistories })
-        .randomElement(using: &chance),
-      let (place, state) = image.partitions(of: topic).first
-    else { return nil }
-    let holders = cluster.machines.filter { state.hasReplica(on: $0.id) }
-    guard let straggler = holders.randomElement(using: &chance) else { return nil }
-    let lag = chance.milliseconds(200...6000)
-    let absences = holders.filter { $0 !== straggler }.map { ($0, chance.milliseconds(1000...3000)) }
-    cluster.crash(straggler, withPower: false, noticedAfter: .milliseconds(10), startAfter: lag)
-    world.after(lag - .milliseconds(100), nil) { [unowned self] in
-      guard !isOver else { return }
-      for (machine, absence) in absences {
-        cluster.crash(machine, withPower: false, noticedAfter: .milliseconds(10), startAfter: absence)
-      }
-      UncleanOperator(cluster: cluster, place: place).watch(for: .seconds(3))
-    }
-    return "broker \(straggler.id) is killed for \(lag), and then the other replicas of \(place), to elect it"
-  }
-
-  private func changeMinimum(_ chance: inout Seeded) -> String? {
-    guard let coordinator = cluster.coordinator,
-      let topic = coordinator.image.topics(limit: .max).randomElement(using: &chance), !topic.name.isInternal
-    else { return nil }
-    guard cluster.flush == .disk else { return toggleFlush(of: topic) }
-    let minimum = chance.chance(0.5) && cluster.mayRelyOnOne(topic) ? 1 : 2
-    let change = AlterTopics.Change(topic: .id(topic.id), set: ["min.insync.replicas": "\(minimum)"])
-    coordinator.pendingMinimumsCount += 1
-    coordinator.request(.alterTopics(AlterTopics(changes: [change]))) { [weak coordinator] _ in
-      coordinator?.pendingMinimumsCount -= 1
-    }
-    return "\(topic.name) needs \(minimum) replicas in sync"
-  }
-
-  private func toggleFlush(of topic: Topic) -> String {
-    let flush = topic.configuration.flush == .os ? "disk" : "os"
-    let change = AlterTopics.Change(topic: .id(topic.id), set: ["flush": flush])
-    cluster.coordinator?.request(.alterTopics(AlterTopics(changes: [change]))) { _ in }
-    return "\(topic.name) has flush=\(flush)"
-  }
-
-  private func endDrain(of machine: BrokerProcess.Machine) {
-    cluster.coordinator?.request(.drainBroker(machine.id, isDraining: false, validateOnly: false)) { _ in }
   }
 }
 

@@ -22,9 +22,11 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case cut
   /// The network is cut between a broker and other nodes, in one direction.
   case oneway
+  /// The nodes are split into two sides that cannot reach each other; clients reach both.
+  case split
   /// A disk becomes slow.
   case slow
-  /// A disk becomes full.
+  /// A disk of a broker or of the coordinator becomes full.
   case full
   /// A sync fails; the log is unusable until the process restarts.
   case sync
@@ -46,12 +48,23 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case reassign
   /// A partition is moved away from a broker that is cut off, and back to it.
   case bounce
+  /// A topic's replication factor is raised or lowered.
+  case factor
   /// A topic's `min.insync.replicas` is raised or lowered, or its `flush` is changed if it began with `os`.
   case minimum
+  /// The compacted topic's `cleanup.policy` is changed to `delete`, or back.
+  case policy
   /// The replicas that hold a cleaned partition's latest records are killed, and an operator elects another one.
   case unclean
+  /// An operator has the preferred leaders elected.
+  case prefer
+  /// A topic that nobody uses is created, or deleted if it exists.
+  case topic
   /// A broker is added.
   case add
+  /// Some brokers' replicas count time up to five times too fast, throughout the run. Otherwise hardly any fault would
+  /// outlast the time that a follower may lag.
+  case drift
   /// Messages are lost, throughout the run.
   case loss
   /// Messages are duplicated, throughout the run.
@@ -74,8 +87,9 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .pause: "a broker's process is paused for a while"
     case .cut: "the network is cut between a broker and others"
     case .oneway: "the same, in one direction only"
+    case .split: "the nodes are split into two sides; clients reach both"
     case .slow: "a disk is slow"
-    case .full: "a disk is full"
+    case .full: "a disk of a broker or of the coordinator is full"
     case .sync: "a sync fails"
     case .flip: "a bit flips on a disk: in record batches, in an index, or in the manifest of a log"
     case .disk: "a broker's disk is replaced by an empty one while the broker is down"
@@ -86,9 +100,14 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .drain: "a broker is drained, and draining is cancelled later"
     case .reassign: "a partition is moved to other brokers, or its move is cancelled"
     case .bounce: "a partition is moved away from a broker that is cut off, and back to it"
+    case .factor: "a topic's replication factor is changed"
     case .minimum: "a topic's min.insync.replicas or flush is changed"
+    case .policy: "a topic's compaction is turned off, or on again"
     case .unclean: "a cleaned partition's in-sync replicas are killed, and an outdated one is elected"
+    case .prefer: "an operator has the preferred leaders elected"
+    case .topic: "a topic is created or deleted"
     case .add: "a broker is added"
+    case .drift: "some brokers' timeouts are up to five times too short throughout the run"
     case .loss: "messages are lost throughout the run"
     case .duplicate: "messages are duplicated throughout the run"
     case .delay: "messages are delayed throughout the run"
@@ -107,8 +126,9 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .coordinator, .full, .oneway, .slow, .unclean: 3
     case .group, .member, .sync, .swap, .skew, .disk, .unmount, .vanish, .drain, .reassign, .bounce, .minimum, .restart:
       2
-    case .add: 1
-    case .loss, .duplicate, .delay, .reorder: 0
+    case .split, .topic: 3
+    case .add, .factor, .prefer, .policy: 1
+    case .drift, .loss, .duplicate, .delay, .reorder: 0
     }
   }
 

@@ -26,8 +26,9 @@ struct UncleanOperator {
     cluster.world.trace(place, "an operator asks for an unclean election among \(candidates.keys.sorted())")
     let target = ElectLeaders.Target(topic: .id(place.topic), partition: place.partition)
     coordinator.request(.electLeaders(ElectLeaders(partitions: [target], kind: .unclean([place: candidates])))) {
-      [unowned coordinator, world = cluster.world] _ in
-      if coordinator.hasCommittedAll { world.eras.forgetFailed(by: coordinator.image) }
+      [unowned coordinator, world = cluster.world] answer in
+      // A full disk refuses the whole request.
+      if coordinator.hasCommittedAll || (try? answer.get()) == nil { world.eras.forgetFailed(by: coordinator.image) }
     }
     return true
   }

@@ -12,6 +12,8 @@ final class BrokerProcess: MetadataFollower {
     private(set) var folders: [SimulatedFolder]
     /// The error of its clock in milliseconds.
     var clockSkew: Int64 = 0
+    /// The factor by which its replicas' time runs too fast.
+    var clockRate: Int64 = 1
     /// The factor by which its disk is slower than usual.
     var slowness = 1
     /// True from a registration until all logs are closed.
@@ -62,10 +64,11 @@ final class BrokerProcess: MetadataFollower {
     tick()
   }
 
+  /// The time by which its replicas measure their timeouts.
+  var instant: Instant { Instant(world.now.rawValue * machine.clockRate) }
+
   /// The time of day on its clock.
-  var timestamp: Timestamp {
-    Timestamp(1_700_000_000_000 + machine.clockSkew + world.now.rawValue / 1_000_000)
-  }
+  var timestamp: Timestamp { Timestamp(world.timestamp.rawValue + machine.clockSkew) }
 
   var sortedReplicas: [BrokerReplica] { directory.replicas.sorted { $0.key < $1.key }.map(\.value) }
 
@@ -226,6 +229,7 @@ final class BrokerProcess: MetadataFollower {
 
   func propose(_ proposal: InSyncSet.Proposal, for replica: BrokerReplica) {
     guard let epoch else { return }
+    let isShrinking = image.partition(replica.place).map { proposal.members.count < $0.isr.count } ?? false
     let change = AlterPartitions.Change(
       partition: replica.place, leaderEpoch: proposal.leaderEpoch, partitionEpoch: proposal.partitionEpoch,
       isr: proposal.members.map { AlterPartitions.Member(broker: $0.broker, epoch: $0.epoch) })
@@ -235,6 +239,7 @@ final class BrokerProcess: MetadataFollower {
       switch result {
       case .success(let state):
         world.count(.inSyncSetsChanged)
+        if isShrinking { world.count(.followersDropped) }
         replica.handle(.inSyncSetDecided(leaderEpoch: proposal.leaderEpoch, state.epoch, state.isr))
       case .failure(let refusal) where refusal.reason == .ineligibleReplica:
         replica.handle(.inSyncSetRefused(proposal))

@@ -13,6 +13,8 @@ final class BrokerReplica {
     let completion: ((Result<ProduceAcknowledgement, Refusal>) -> Void)?
   }
 
+  typealias Read = (batches: [SimulatedLog.Stored], bounds: ReadBounds)
+
   /// The writer of a group shard, which fences writers with lower numbers.
   struct Writer {
     let number: Int64
@@ -126,16 +128,34 @@ final class BrokerReplica {
     completion(.success(start))
   }
 
-  /// The readable batches from `offset` on.
-  func read(from offset: Offset) -> Result<(batches: [SimulatedLog.Stored], bounds: ReadBounds), Refusal> {
+  /// The readable batches from `offset` on, for a reader that has read `last` before it. `mayFollow` allows a follower.
+  func read(
+    from offset: Offset, after last: LastRead? = nil, mayFollow: Bool = false
+  ) -> Result<Read, Refusal> {
     do throws(Refusal) {
-      let bounds = try partition.bounds(from: offset)
+      guard !partition.mayHaveDiverged else { throw Refusal(.leaderNotAvailable, "the log is being compared") }
+      if let last, world.wiring.tellsOfLosses { try checkContinuity(last, before: offset) }
+      let bounds = try partition.bounds(from: offset, mayFollow: mayFollow)
+      if let last, offset > bounds.logStartOffset { world.checker.readOn(place, in: bounds.leaderEpoch, after: last) }
       let limit = world.wiring.readLimit(bounds, of: partition)
       let batches = Array(try look(from: offset, below: limit))
       world.checker.read(place, in: bounds.leaderEpoch, batches)
-      world.cleaningChecker.served(place, from: offset, by: broker.id, in: bounds.leaderEpoch)
+      if partition.leaderEpoch == nil {
+        world.count(.followerReads)
+      } else {
+        world.cleaningChecker.served(place, from: offset, by: broker.id, in: bounds.leaderEpoch)
+      }
       return .success((batches, bounds))
     } catch { return .failure(error) }
+  }
+
+  private func checkContinuity(_ last: LastRead, before offset: Offset) throws(Refusal) {
+    guard let refusal = partition.divergence(of: last.epoch, before: offset, in: storage.log.epochs)
+    else { return }
+    if refusal.metadata["end_offset"] != nil, let epoch = partition.leaderEpoch {
+      world.checker.toldOfLoss(place, in: epoch, last)
+    }
+    throw refusal
   }
 
   private func look(from offset: Offset, below limit: Offset) throws(Refusal) -> ArraySlice<SimulatedLog.Stored> {
@@ -179,8 +199,22 @@ final class BrokerReplica {
 
   func tick() {
     storage.mend()
-    handle(.timeElapsed)
+    if partition.needsTicks { handle(.timeElapsed) } else { partition.rest() }
     cleaning.timeElapsed()
+    if world.chance(0.02) { storage.tidy() }
+    if world.chance(0.02) { searchByTime() }
+  }
+
+  private func searchByTime() {
+    guard storage.log.state == .open, !storage.disk.isSpoiled, !partition.mayHaveDiverged,
+      let end = partition.visible?.end
+    else { return }
+    let time = Timestamp(world.timestamp.rawValue - Int64(world.pick(0...20_000)))
+    let limit = min(end, storage.log.writtenEnd.offset)
+    do throws(LogFailure) {
+      let found = try storage.log.timeLookup(time, below: limit)?.perform(on: storage.disk, decompressor: nil)
+      world.checker.searched(place, for: time, below: limit, found: found?.offset, in: storage)
+    } catch { found(error) }
   }
 
   func receive(_ message: ReplicationMessage) {
@@ -227,7 +261,7 @@ final class BrokerReplica {
 
   func handle(_ event: PartitionEvent) {
     let history = world.wiring.history(storage.log.history)
-    let moment = Moment(timestamp: broker.timestamp, instant: world.now, history: history)
+    let moment = Moment(timestamp: broker.timestamp, instant: broker.instant, history: history)
     if case .timeElapsed = event {} else { world.trace(place, "broker \(broker.id) <- \(describe(event))") }
     for event in world.wiring.events(event, to: partition) {
       partition.handle(event, at: moment, into: &effects)

@@ -78,6 +78,7 @@ final class SimulatedCleaning {
 
   private func step() {
     guard !storage.isAbandoned, var current = cleaner.take() else { return }
+    guard storage.log.configuration.compaction != nil else { return target = nil }
     do throws(LogFailure) {
       switch try current.step() {
       case .working:

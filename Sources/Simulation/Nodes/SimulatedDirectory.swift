@@ -21,7 +21,8 @@ final class SimulatedDirectory: DiskInventory {
   private unowned let broker: BrokerProcess
   private let world: World
   private var roster: Roster
-  private static let logConfiguration = LogConfiguration(segmentBytesMax: 16_384, checkpointBytes: 8_192)
+  private static let logConfiguration = LogConfiguration(
+    segmentBytesMax: 16_384, indexIntervalBytes: 256, checkpointBytes: 8_192)
 
   /// Opens the folders that are mounted, and the logs in them.
   init(of broker: BrokerProcess) {
@@ -88,7 +89,9 @@ final class SimulatedDirectory: DiskInventory {
     case .applied: for replica in broker.sortedReplicas { replica.fenceWriters() }
     case .open(let assignment, let folder): open(assignment.place, in: folder)
     case .serve(let log, let assignment, let folder): serve(log, assignment, in: folder)
-    case .update(let assignment): replicas[assignment.place]?.assign(assignment)
+    case .update(let assignment):
+      replicas[assignment.place]?.storage.configure(configuration(for: assignment.configuration))
+      replicas[assignment.place]?.assign(assignment)
     case .refuse(let place, let refusal): world.trace(place, "broker \(broker.id) refuses: \(refusal.message)")
     case .reportFailure(_, let folder, let failure): if case .disk = failure { failed(folder) }
     case .reportLoss(let place): world.trace(place, "broker \(broker.id) misses its replica, and begins empty")
@@ -134,6 +137,7 @@ final class SimulatedDirectory: DiskInventory {
     var configuration = LogConfiguration(topic)
     let isCleaned = configuration.compaction != nil || configuration.retentionBytes != nil
     configuration.checkpointBytes = Self.logConfiguration.checkpointBytes
+    configuration.indexIntervalBytes = Self.logConfiguration.indexIntervalBytes
     configuration.segmentBytesMax = isCleaned ? 1024 : Self.logConfiguration.segmentBytesMax
     configuration.compaction = configuration.compaction.map(world.wiring.rules)
     return configuration

@@ -23,6 +23,7 @@ final class SimulatedScrubbing {
       let check = replica.storage.log.check(after: reached, bytesMax: Self.pieceBytes)
     else { return reached = nil }
     do throws(LogFailure) {
+      if reached == nil { try checkManifest(of: replica) }
       let outcome = try check.perform(on: replica.storage.disk)
       reached = outcome.reached
       if outcome.indexes == .damaged { world.count(.damagesScrubbed) }
@@ -34,6 +35,16 @@ final class SimulatedScrubbing {
       world.count(.damagesScrubbed)
       replica.found(error)
     }
+  }
+
+  private func checkManifest(of replica: BrokerReplica) throws(LogFailure) {
+    let storage = replica.storage
+    guard storage.isQuiescent, try !storage.log.manifestCheck.perform(on: storage.disk) else { return }
+    if !storage.disk.isSpoiled, !storage.disk.mayHaveTornEpochs {
+      world.violate("LogsOpen", replica.place, "broker \(broker.id) takes its sound manifest for damaged")
+    }
+    storage.log.rewriteManifest(into: &storage.effects)
+    storage.ask()
   }
 
   /// The current replica until it has been read completely, then the next one.

@@ -1,3 +1,5 @@
+import Model
+
 /// The size of a simulated run and its faults.
 public struct HistoryPlan: Hashable, Sendable {
   /// How many brokers there are at the start.
@@ -21,4 +23,15 @@ public struct HistoryPlan: Hashable, Sendable {
 
   /// Creates a run of the default size with every kind of fault.
   public init() {}
+
+  /// The plan of the run for `seed`. If all kinds of faults are allowed, half of the runs get about a third of them, and fewer
+  /// faults ("swarm testing"). Under all of them, leaders change too often for slow things to happen.
+  func varied(by seed: UInt64) -> HistoryPlan {
+    var chance = Seeded(seed ^ 0x73_7761_726d)
+    guard faults.count == FaultKind.allCases.count, chance.chance(0.5) else { return self }
+    var plan = self
+    plan.faults = Set(FaultKind.allCases.filter { _ in chance.chance(1.0 / 3) })
+    plan.faultCount = Int.random(in: faultCount / 10...faultCount / 2, using: &chance)
+    return plan
+  }
 }

@@ -41,6 +41,9 @@ open class Wiring {
   /// False if a compacted log is truncated even where that leaves it incomplete.
   open var copiesHollowLogs: Bool { true }
 
+  /// False if readers are served without a look at the leader epoch in which they have read before.
+  open var tellsOfLosses: Bool { true }
+
   /// False if disk folders do not remember which replicas they have held.
   open var listsReplicas: Bool { true }
 

@@ -36,6 +36,9 @@ final class World {
     self.isTracing = isTracing
   }
 
+  /// The true time of day.
+  var timestamp: Timestamp { Timestamp(1_700_000_000_000 + now.rawValue / 1_000_000) }
+
   var now: Instant { schedule.now }
   var steps: UInt64 { schedule.steps }
   var counts: [CountedEvent: Int] {
