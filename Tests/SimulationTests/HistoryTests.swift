@@ -29,7 +29,7 @@ struct HistoryTests {
     #expect(report.faults == [])
     let acknowledged = try #require(report.counts[.batchesAcknowledged])
     // Some of the 200 requests contain several batches.
-    #expect(acknowledged > 200 && report.counts[.batchesRead, default: 0] >= acknowledged)
+    #expect(acknowledged > 200 && report.counts[.batchesRead] == acknowledged + report.counts[.hastyWrites, default: 0])
     #expect(report.counts[.truncations] == 0)
   }
 
