@@ -31,13 +31,11 @@ final class CleanedConsumerClient: PartitionClient {
     var isAtEnd = false
   }
 
-  private let brokers: [BrokerID]
   private var pass: Pass?
   /// The end of the furthest pass.
   private(set) var end = Offset.zero
 
   override init(_ index: Int, place: TopicPartition, brokers: [BrokerID], in world: World) {
-    self.brokers = brokers
     super.init(index, place: place, brokers: brokers, in: world)
     poll()
   }
@@ -52,7 +50,7 @@ final class CleanedConsumerClient: PartitionClient {
     world.count(.operations)
     let (from, last) = (pass?.offset, pass?.last)
     let mayFollow = pass?.isAtEnd == true && world.chance(0.3)
-    let asked = mayFollow ? brokers[world.pick(0...brokers.count - 1)] : leader
+    let asked = mayFollow ? anyBroker() : leader
     world.call(from: self, to: .broker(asked), timeout: .milliseconds(800)) { [place] process, reply in
       guard let broker = process as? BrokerProcess, let replica = broker.replica(place) else {
         return reply(Result<Answer, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))

@@ -14,10 +14,8 @@ final class ConsumerClient: PartitionClient {
   private(set) var offset = Offset.zero
   private var sequences = ProducerSequences()
   private var last: LastRead?
-  private let brokers: [BrokerID]
 
   override init(_ index: Int, place: TopicPartition, brokers: [BrokerID], in world: World) {
-    self.brokers = brokers
     super.init(index, place: place, brokers: brokers, in: world)
     poll()
   }
@@ -29,7 +27,7 @@ final class ConsumerClient: PartitionClient {
   private func fetch() {
     world.count(.operations)
     let (from, last, mayFollow) = (offset, last, world.chance(0.3))
-    let broker = mayFollow ? brokers[world.pick(0...brokers.count - 1)] : leader
+    let broker = mayFollow ? anyBroker() : leader
     world.call(from: self, to: .broker(broker), timeout: .milliseconds(800)) { [place] process, reply in
       guard let replica = (process as? BrokerProcess)?.replica(place) else {
         return reply(Result<BrokerReplica.Read, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))

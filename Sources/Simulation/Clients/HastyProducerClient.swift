@@ -6,13 +6,11 @@ import RecordBatch
 ///
 /// Its records may be lost. They give leaders long tails that are not acknowledged, even while too few replicas are in sync.
 final class HastyProducerClient: WritingClient {
-  private let isKeyed: Bool
   private let end: Instant
 
   init(_ index: Int, place: TopicPartition, isKeyed: Bool, until end: Instant, brokers: [BrokerID], in world: World) {
-    self.isKeyed = isKeyed
     self.end = end
-    super.init(index, place: place, brokers: brokers, in: world)
+    super.init(index, place: place, isKeyed: isKeyed, brokers: brokers, in: world)
     proceed()
   }
 
@@ -26,7 +24,7 @@ final class HastyProducerClient: WritingClient {
 
   private func send() throws {
     world.count(.operations)
-    let bytes = try batch(of: world.pick(1...3), isKeyed: isKeyed, producer: nil)
+    let bytes = try batch(of: world.pick(1...3), producer: nil)
     let checksum = try bytes.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }.checksum
     let acks: Acks = world.chance(0.7) ? .leader : .none
     world.call(from: self, to: .broker(leader), timeout: .seconds(1)) { [place] process, reply in

@@ -7,15 +7,19 @@ import RecordBatch
 class PartitionClient: Process {
   let world: World
   let place: TopicPartition
+  private let brokers: [BrokerID]
   private(set) var leader: BrokerID
 
   init(_ index: Int, place: TopicPartition, brokers: [BrokerID], in world: World) {
     self.world = world
     self.place = place
+    self.brokers = brokers
     leader = brokers[index % brokers.count]
     super.init(address: .client(index))
     world.add(self)
   }
+
+  func anyBroker() -> BrokerID { brokers[world.pick(0...brokers.count - 1)] }
 
   func findLeader() {
     world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { [place] process, reply in
@@ -28,10 +32,17 @@ class PartitionClient: Process {
 
 /// A client that writes to one partition.
 class WritingClient: PartitionClient {
+  /// True if its records have keys.
+  let isKeyed: Bool
   private var recordsCount: Int32 = 0
 
+  init(_ index: Int, place: TopicPartition, isKeyed: Bool, brokers: [BrokerID], in world: World) {
+    self.isKeyed = isKeyed
+    super.init(index, place: place, brokers: brokers, in: world)
+  }
+
   /// A batch of `count` records with values that no other has. Of those with keys, some are tombstones.
-  func batch(of count: Int, isKeyed: Bool, producer: ProducerStamp?) throws -> [UInt8] {
+  func batch(of count: Int, producer: ProducerStamp?) throws -> [UInt8] {
     var builder = RecordBatchBuilder()
     for _ in 0..<count {
       recordsCount += 1
@@ -80,8 +91,6 @@ final class ProducerClient: WritingClient {
   /// Why the last repeated request had failed.
   private(set) var lastRefusal = "nothing was refused"
   private static let windowMax = 5
-  /// True if its records have keys; some of them are then tombstones.
-  private let isKeyed: Bool
   /// Until then it pauses between bursts, so that late faults meet writes too.
   private let pausesEnd: Instant
 
@@ -91,9 +100,8 @@ final class ProducerClient: WritingClient {
   ) {
     self.pausesEnd = pausesEnd
     producer = ProducerID(Int64(index))
-    self.isKeyed = isKeyed
     left = operations
-    super.init(index, place: place, brokers: brokers, in: world)
+    super.init(index, place: place, isKeyed: isKeyed, brokers: brokers, in: world)
     proceed()
   }
 
@@ -130,7 +138,7 @@ final class ProducerClient: WritingClient {
     let count = world.pick(1...3)
     let stamp = ProducerStamp(id: producer, epoch: epoch, baseSequence: nextSequence)
     nextSequence += Int32(count)
-    return try batch(of: count, isKeyed: isKeyed, producer: stamp)
+    return try batch(of: count, producer: stamp)
   }
 
   private func send(_ request: Request) {

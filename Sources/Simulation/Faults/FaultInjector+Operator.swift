@@ -37,7 +37,7 @@ extension FaultInjector {
   func createOrDeleteTopic(_ chance: inout Seeded) -> String? {
     guard let coordinator = cluster.coordinator else { return nil }
     let name = "passing"
-    if let topic = topic(named: name) {
+    if let topic = coordinator.image.topic(named: name) {
       coordinator.request(.deleteTopics(DeleteTopics(topics: [.id(topic.id)]))) { _ in }
       return "topic \(topic.id) is deleted"
     }
@@ -119,14 +119,10 @@ extension FaultInjector {
 
   /// Its retention is longer than any run, so the checker's rules for compaction hold under both policies.
   func togglePolicy() -> String? {
-    guard let topic = topic(named: History.compactedTopic) else { return nil }
+    guard let topic = cluster.coordinator?.image.topic(named: History.compactedTopic) else { return nil }
     let policy = topic.configuration.cleanupPolicy.compacts ? "delete" : "compact"
     alter(.init(topic: .id(topic.id), set: ["cleanup.policy": policy]))
     return "\(topic.name) has cleanup.policy=\(policy)"
-  }
-
-  private func topic(named name: String) -> Topic? {
-    cluster.coordinator?.image.topics(limit: .max).first { $0.name.description == name }
   }
 
   private func alter(_ change: AlterTopics.Change) {
