@@ -8,6 +8,8 @@ PREFIX ?= /usr
 SYSCONFDIR ?= /etc
 DESTDIR ?=
 
+# LLVM allocates all the time. With jemalloc, which the services need anyway, a link takes a tenth less.
+SWIFT_BUILD := LD_PRELOAD=libjemalloc.so.2 swift build
 # Flags that a package may not give itself if other packages are to depend on it.
 STRICT := -Xswiftc -warnings-as-errors --explicit-target-dependency-import-check error
 # Tables that would each take over 1 MB of every process's memory: that of the symbols, which nothing looks up, and that
@@ -22,7 +24,10 @@ LTO ?= full
 HOT_PATHS := .build/hot-paths.profdata
 PGO = -fprofile-use=$(HOT_PATHS)
 GUIDED = $(addprefix -Xswiftc -Xclang-linker -Xswiftc ,$(PGO) -Wno-backend-plugin -mllvm -static-func-full-module-prefix=false)
-FAST = $(if $(LTO),--experimental-lto-mode=$(LTO) -Xswiftc -gline-tables-only $(GUIDED)) -Xswiftc -enforce-exclusivity=unchecked
+# Or the linker has to keep and optimize every public function, whether the program calls it or not.
+SEALED := -Xswiftc -Xfrontend -Xswiftc -internalize-at-link
+FAST = $(if $(LTO),--experimental-lto-mode=$(LTO) -Xswiftc -gline-tables-only $(SEALED) $(GUIDED)) \
+	-Xswiftc -enforce-exclusivity=unchecked
 RELEASE = -c release --static-swift-stdlib -Xswiftc -use-ld=lld $(FAST) $(SMALL) $(STRICT)
 # The toolchain's own: another one in the PATH may not know its format.
 PROFDATA = $(shell swiftc -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)".*|\1|p')/../../bin/llvm-profdata
@@ -47,7 +52,7 @@ deps: ## install what the machine lacks (as root; else say how)
 
 .PHONY: build
 build: deps $(if $(LTO),$(HOT_PATHS)) ## the release build of all programs
-	swift build $(RELEASE)
+	$(SWIFT_BUILD) $(RELEASE)
 
 # SwiftPM does not see that the programs depend on it, but links those that are missing.
 $(HOT_PATHS): deploy/hot-paths.txt | deps
@@ -61,7 +66,7 @@ $(HOT_PATHS): deploy/hot-paths.txt | deps
 profile: override LTO = full
 profile: PGO = -fprofile-generate -mllvm -vp-counters-per-site=8
 profile: deps ## count the hot paths anew, for the optimizer of release builds
-	swift build $(RELEASE) --scratch-path .build/counting
+	$(SWIFT_BUILD) $(RELEASE) --scratch-path .build/counting
 	@NEWSWIRE_BIN=.build/counting/release "$$(Tests/python-environment)" Tests/Bench/hot-paths "$(PROFDATA)" deploy/hot-paths.txt
 
 .PHONY: run
@@ -77,12 +82,12 @@ test: test-swift test-simulation test-fuzz test-programs test-package test-java 
 
 .PHONY: test-swift
 test-swift: deps
-	swift build --build-tests $(STRICT)
+	$(SWIFT_BUILD) --build-tests $(STRICT)
 	@Tests/swift-tests $(STRICT)
 
 .PHONY: test-simulation
 test-simulation: build
-	swift build --product newswire $(STRICT)
+	$(SWIFT_BUILD) --product newswire $(STRICT)
 	@same='simulate --seed 1 --runs 2 --output json'; \
 	for bin in $(BIN) .build/debug; do $$bin/newswire $$same | grep -o '"hash": *"[0-9a-f]*"'; done | uniq | \
 	  awk 'END { if (NR != 1) { print "debug and release builds give different histories"; exit 1 } print "in debug and release:", $$0 }'
@@ -195,7 +200,7 @@ races: deps ## look for data races with ThreadSanitizer (TESTS="Tests/CommandLin
 
 .PHONY: optimized-tests
 optimized-tests: deps ## run the Swift tests in a release build, to find what the optimizer gets wrong
-	swift build -c release --scratch-path .build/optimized --build-tests -Xswiftc -enable-testing
+	$(SWIFT_BUILD) -c release --scratch-path .build/optimized --build-tests -Xswiftc -enable-testing
 	@Tests/swift-tests -c release --scratch-path .build/optimized
 
 .PHONY: fuzz
