@@ -1,3 +1,4 @@
+internal import Certificates
 internal import Configuration
 internal import Glibc
 internal import NewswireClient
@@ -217,7 +218,8 @@ struct BenchOptions: Sendable {
       return nil
     }
     if let folder = arguments[data] {
-      guard let own = SystemText.read("\(folder)/tls/node-ca.pem"), let trusted = SystemText.read(authority),
+      let ownFile = CertificateFolder("\(folder)/tls").files(of: .node).certificate
+      guard let own = SystemText.read(ownFile), let trusted = SystemText.read(authority),
         !Set(own.split(separator: "\n")).isSubset(of: trusted.split(separator: "\n"))
       else { return folder }
       StandardStreams.warn("The servers in \(folder) are not measured: their authority is not that of --ca.")

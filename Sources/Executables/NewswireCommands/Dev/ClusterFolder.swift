@@ -14,6 +14,7 @@ struct ClusterFolder: Sendable {
   private let lock: Int32
 
   var tls: String { "\(path)/tls" }
+  var nodeAuthority: String { CertificateFolder(tls).files(of: .node).certificate }
   var clientEnvironment: String { "\(path)/client.env" }
   /// The certificate created for the user.
   var clientCertificate: CertificateFolder.Files {
@@ -105,7 +106,7 @@ struct ClusterFolder: Sendable {
   /// Writes the environment variables that a shell needs to connect to the cluster.
   func writeClientEnvironment(_ plan: ClusterPlan) throws {
     let variables = [
-      ("NEWSWIRE_BOOTSTRAP", plan.bootstrap), ("NEWSWIRE_CA", "\(tls)/node-ca.pem"),
+      ("NEWSWIRE_BOOTSTRAP", plan.bootstrap), ("NEWSWIRE_CA", nodeAuthority),
       ("NEWSWIRE_CERT", clientCertificate.certificate), ("NEWSWIRE_KEY", clientCertificate.key),
     ]
     let lines = variables.map { "export \($0.0)=\(shellQuoted($0.1))\n" }

@@ -1,3 +1,4 @@
+internal import Certificates
 internal import Model
 internal import Runtime
 
@@ -50,8 +51,8 @@ struct ClusterPlan: Hashable, Sendable {
     settings += [
       NodeSetting("tls.certificate", .text("\(tls)/\(node.name).pem")),
       NodeSetting("tls.key", .text("\(tls)/\(node.name)-key.pem")),
-      NodeSetting("tls.node-authority", .text("\(tls)/node-ca.pem")),
-      NodeSetting("tls.client-authority", .text("\(tls)/client-ca.pem")),
+      NodeSetting("tls.node-authority", .text(CertificateFolder(tls).files(of: .node).certificate)),
+      NodeSetting("tls.client-authority", .text(CertificateFolder(tls).files(of: .client).certificate)),
       NodeSetting("metrics.address", .text("127.0.0.1:\(node.metricsPort)")),
       NodeSetting("shutdown.grace", .text("2s")),
     ]

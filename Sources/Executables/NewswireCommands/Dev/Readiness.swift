@@ -16,7 +16,7 @@ struct Readiness: Sendable {
     tls = try TLSContext(
       .client,
       TLSConfiguration(
-        certificatePath: name.certificate, keyPath: name.key, nodeAuthorityPath: "\(folder.tls)/node-ca.pem"))
+        certificatePath: name.certificate, keyPath: name.key, nodeAuthorityPath: folder.nodeAuthority))
     self.loop = loop
   }
 
