@@ -162,7 +162,7 @@ struct DeletionTests {
     #expect(bench.begin(at: 4, settled: 0).toldStarts == [])
     #expect(bench.begin(at: 4, settled: 4).toldStarts == [4])
     #expect(bench.begin(at: 4, settled: 4).toldStarts == [])
-    #expect(bench.handle(.leaderConnected(BrokerID(2))).asked.map(\.logStartOffset) == [Offset(4)])
+    #expect(bench.handle(.feedInterrupted(BrokerID(2))).asked.map(\.logStartOffset) == [Offset(4)])
   }
 
   @Test("a follower whose log has refused to move its start asks it again, until it has")
@@ -182,7 +182,7 @@ struct DeletionTests {
     _ = try bench.receiveAsFollower(10, watermark: 10)
     _ = try bench.receive([(10, 10, 5)], epoch: 5, watermark: 20)
     _ = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(10, 10, 10)))
-    _ = bench.handle(.leaderConnected(BrokerID(2)))
+    _ = bench.handle(.feedInterrupted(BrokerID(2)))
     #expect(
       bench.answer(.agreed(highWatermark: Offset(20), logStartOffset: Offset(15))) == [.moveLogStart(to: Offset(10))])
     #expect(

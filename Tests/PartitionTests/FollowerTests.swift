@@ -16,8 +16,8 @@ struct FollowerTests {
     #expect(try bench.receive([(0, 2, 5)], epoch: 5) == [])
     bench.instant = bench.instant + .milliseconds(501)
     #expect(bench.handle(.timeElapsed).asked == asked)
-    #expect(bench.handle(.leaderConnected(BrokerID(3))) == [])
-    #expect(bench.handle(.leaderConnected(BrokerID(2))).asked == asked)
+    #expect(bench.handle(.feedInterrupted(BrokerID(3))) == [])
+    #expect(bench.handle(.feedInterrupted(BrokerID(2))).asked == asked)
   }
 
   @Test("it appends what follows, tells what is on its disk, and learns the high watermark")
@@ -215,7 +215,7 @@ struct FollowerTests {
     #expect(try bench.receive([], epoch: 5, watermark: 8, start: 9) == [.moveLogStart(to: Offset(8))])
     #expect(try bench.receive([], epoch: 5, watermark: 8, start: 9) == [])
     // The log may have failed to do so.
-    _ = bench.handle(.leaderConnected(BrokerID(2)))
+    _ = bench.handle(.feedInterrupted(BrokerID(2)))
     #expect(
       bench.answer(.agreed(highWatermark: Offset(8), logStartOffset: Offset(8))).contains(.moveLogStart(to: Offset(8))))
   }
@@ -253,7 +253,7 @@ struct FollowerTests {
   func truncationDeferred() throws {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(10)
-    _ = bench.handle(.leaderConnected(BrokerID(2)))
+    _ = bench.handle(.feedInterrupted(BrokerID(2)))
     let diverged = FollowerAnswer.diverged(epoch: LeaderEpoch(5), endOffset: Offset(6))
     #expect(bench.answer(diverged) == [.truncateLog(to: Offset(6))])
     #expect(bench.handle(.truncationDeferred(ends(10, 10, 10))) == [])
@@ -266,7 +266,7 @@ struct FollowerTests {
   func beginningPutOff() throws {
     var bench = try Bench()
     _ = try bench.receiveAsFollower(15, watermark: 4)
-    _ = bench.handle(.leaderConnected(BrokerID(2)))
+    _ = bench.handle(.feedInterrupted(BrokerID(2)))
     #expect(bench.answer(.beginAt(Offset(100))) == [.emptyLog(beginAt: Offset(100))])
     _ = bench.handle(.truncationDeferred(ends(15, 15, 15)))
     _ = bench.lead(6, isr: [1], replicas: 3)

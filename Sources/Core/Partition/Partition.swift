@@ -104,7 +104,7 @@ public struct Partition: Sendable {
       inSyncSetAnswered(in: proposal.leaderEpoch, moment, into: &effects) { $0.refused(proposal, at: moment.instant) }
     case .leaderAnswered(let position, let answer): leaderAnswered(position, answer, moment, into: &effects)
     case .batchesReceived(let delivery): take(delivery, moment, into: &effects)
-    case .leaderConnected(let leader):
+    case .feedInterrupted(let leader):
       if case .follower(let following) = role, following.leader == leader { askLeader(moment, into: &effects) }
     case .timeElapsed:
       settleLogStart(into: &effects)

@@ -117,8 +117,8 @@ public enum PartitionEvent: Hashable, Sendable {
   case leaderAnswered(to: ReplicaPosition, FollowerAnswer)
   /// The leader has sent batches or a new high watermark.
   case batchesReceived(ReplicaBatches)
-  /// The connection to the leader has been re-established; earlier messages may have been lost.
-  case leaderConnected(BrokerID)
+  /// The leader has stopped sending, or its messages may be lost: the connection is new, or this replica could not take them.
+  case feedInterrupted(BrokerID)
   /// Some time has passed. Sent a few times per second.
   case timeElapsed
 }

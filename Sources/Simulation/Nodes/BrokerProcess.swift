@@ -224,7 +224,7 @@ final class BrokerProcess: MetadataFollower {
   }
 
   private func connected(to broker: BrokerID, _ place: TopicPartition) {
-    world.after(.zero, self) { [self] in replica(place)?.handle(.leaderConnected(broker)) }
+    world.after(.zero, self) { [self] in replica(place)?.handle(.feedInterrupted(broker)) }
   }
 
   func propose(_ proposal: InSyncSet.Proposal, for replica: BrokerReplica) {

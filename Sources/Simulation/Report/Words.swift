@@ -33,7 +33,7 @@ func describe(_ event: PartitionEvent) -> String {
   case .batchesReceived(let delivery):
     return "received \(delivery.batches.map(describe)) from \(delivery.baseOffset) on, watermark "
       + "\(delivery.highWatermark), epoch \(delivery.leaderEpoch)"
-  case .leaderConnected(let leader): return "connected to \(leader)"
+  case .feedInterrupted(let leader): return "the feed from \(leader) is interrupted"
   case .timeElapsed: return "time elapsed"
   }
 }

@@ -377,13 +377,13 @@ final class LocalPartition {
     let wasSuspended = isSuspended
     isSuspended = leader != nil && isDiskHanging
     guard let leader, isSuspended != wasSuspended else { return }
-    if isSuspended { lane.replication.forget(place) } else { leaderConnected(leader) }
+    if isSuspended { lane.replication.forget(place) } else { feedInterrupted(leader) }
   }
 
   private func resumeWithRoom() {
     guard awaitsRoom, !cannotCatchUp else { return }
     awaitsRoom = false
-    if let leader = state.leader { leaderConnected(leader) }
+    if let leader = state.leader { feedInterrupted(leader) }
   }
 
   /// Frees memory that only a busy replica needs.
@@ -455,8 +455,8 @@ final class LocalPartition {
       with: delivery.batches)
   }
 
-  /// Called when the connection to the leader has been re-established.
-  func leaderConnected(_ leader: BrokerID) { handle(.leaderConnected(leader)) }
+  /// Asks `leader` again for what follows the log's end, if this replica follows it.
+  func feedInterrupted(_ leader: BrokerID) { handle(.feedInterrupted(leader)) }
 
   // MARK: The log
 

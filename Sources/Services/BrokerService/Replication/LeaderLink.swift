@@ -205,7 +205,7 @@ final class LeaderLink: DeferredWork {
     state = .open(stream, since: lane.loop.now)
     for (_, follower) in followers.sorted(by: { $0.key < $1.key }) {
       follower.askingCredit = nil
-      follower.partition.leaderConnected(leader)
+      follower.partition.feedInterrupted(leader)
     }
   }
 
@@ -286,7 +286,7 @@ final class LeaderLink: DeferredWork {
         "batch salvaged from a damaged replica", ["partition": "\(place)", "offset": "\(notice.baseOffset)"])
       partition.leaderDelivered(delivery)
       // The leader would go on only after a pause, and the next thousand batches may be damaged too.
-      if partition.log.logEndOffset == delivery.nextOffset { partition.leaderConnected(leader) }
+      if partition.log.logEndOffset == delivery.nextOffset { partition.feedInterrupted(leader) }
     }
   }
 }
