@@ -197,7 +197,7 @@ let fuzzing: [Target] =
 let brokenRules: [Target] = [
   .executableTarget(
     name: "newswire-broken-rules",
-    dependencies: ["Model", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "Simulation"],
+    dependencies: ["Model", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "Group", "Simulation"],
     path: "Tests/BrokenRules", swiftSettings: swiftSettings)
 ]
 

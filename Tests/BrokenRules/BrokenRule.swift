@@ -1,11 +1,12 @@
 import ClusterMetadata
+import Group
 import Model
 import Partition
 import RecordBatch
 import SegmentedLog
 import Simulation
 
-/// A replication rule that is broken on purpose, by passing false information to the decisions.
+/// A rule that is broken on purpose, by passing false information to the decisions.
 enum BrokenRule: String, CaseIterable, Sendable {
   case acknowledgesBeforeSync = "what is written counts as synced"
   case watermarkOverMinimalSet = "a smaller in-sync set counts before the coordinator has decided on it"
@@ -26,6 +27,10 @@ enum BrokenRule: String, CaseIterable, Sendable {
   case trustsUnsynced = "a log that is never synced counts as whole after a crash"
   case cutsHollowLogs = "a compacted log is kept where an unclean election cuts its newer records"
   case hidesLosses = "readers are not told of records that an unclean election has lost"
+  case admitsLateCommits = "a commit counts although a later one has overtaken it"
+  case answersBeforeCommit = "a group's coordinator answers before it has written"
+  case loadsRemovedMembers = "a shard is loaded without its tombstones"
+  case fencesNoOwner = "a shard's former owner may still write"
 
   /// The wiring that breaks the rule.
   func wiring() -> Wiring {
@@ -49,6 +54,10 @@ enum BrokenRule: String, CaseIterable, Sendable {
     case .trustsUnsynced: TrustsUnsynced()
     case .cutsHollowLogs: CutsHollowLogs()
     case .hidesLosses: HidesLosses()
+    case .admitsLateCommits: AdmitsLateCommits()
+    case .answersBeforeCommit: AnswersBeforeCommit()
+    case .loadsRemovedMembers: LoadsRemovedMembers()
+    case .fencesNoOwner: FencesNoOwner()
     }
   }
 
@@ -65,6 +74,8 @@ enum BrokenRule: String, CaseIterable, Sendable {
       // Leaders change while their batches are still in transit.
       plan.faults = [.kill, .pause, .oneway, .delay, .reorder]
       (plan.lateness, plan.groupMembers) = (0.3, 0)
+    case .admitsLateCommits: (plan.faults, plan.lateness) = ([.delay, .reorder], 0.3)
+    case .fencesNoOwner: (plan.faults, plan.faultCount) = ([.group], 20)
     default: break
     }
     return plan
@@ -260,4 +271,37 @@ private final class CutsHollowLogs: Wiring {
 
 private final class HidesLosses: Wiring {
   override var tellsOfLosses: Bool { false }
+}
+
+private final class AdmitsLateCommits: Wiring {
+  override func events(_ event: GroupShard.Event) -> [GroupShard.Event] {
+    guard case .requestReceived(.commitOffsets(var commit), let token) = event else { return [event] }
+    commit.number = 0
+    return [.requestReceived(.commitOffsets(commit), token)]
+  }
+}
+
+private final class AnswersBeforeCommit: Wiring {
+  override func events(_ event: GroupShard.Event) -> [GroupShard.Event] { [event, .written(upTo: WriteID(.max))] }
+}
+
+private final class LoadsRemovedMembers: Wiring {
+  override func events(_ event: GroupShard.Event) -> [GroupShard.Event] {
+    guard case .recordsReplayed(let records) = event else { return [event] }
+    return [.recordsReplayed(records.filter { !$0.isTombstone })]
+  }
+}
+
+private final class FencesNoOwner: Wiring {
+  override func events(_ event: PartitionEvent, to partition: Partition) -> [PartitionEvent] {
+    guard case .produceReceived(var request) = event, request.writerEpoch != nil else { return [event] }
+    request.writerEpoch = nil
+    request.batches = SmallArray(
+      request.batches.map { batch in
+        var anonymous = batch
+        anonymous.producer = nil
+        return anonymous
+      })
+    return [.produceReceived(request)]
+  }
 }

@@ -4,11 +4,6 @@ import RecordBatch
 
 /// Checks the invariants of groups against the committed records of the shards and the answers to clients.
 final class GroupChecker {
-  private struct Holding {
-    let epoch: MemberEpoch
-    let places: Set<TopicPartition>
-  }
-
   private struct GroupPlace: Hashable {
     let group: GroupID
     let place: TopicPartition
@@ -16,8 +11,9 @@ final class GroupChecker {
 
   private unowned let world: World
   private var lastFence: [TopicPartition: Int64] = [:]
-  private var holdings: [GroupID: [MemberID: Holding]] = [:]
-  private var offsets: [GroupPlace: Offset] = [:]
+  /// The groups as all committed records have left them, without compaction.
+  private var table = GroupTable()
+  private var shards: [GroupID: TopicPartition] = [:]
   /// The commits that were confirmed to members.
   private var acknowledged: [GroupPlace: Offset] = [:]
   /// The readers of each partition, as the members see it.
@@ -39,36 +35,37 @@ final class GroupChecker {
         "the owner with number \(writer) has written at \(batch.header.baseOffset) of \(place), after the fence of "
           + "number \(fence)")
     }
-    var touched: Set<GroupID> = []
-    for record in records { apply(record, at: place, &touched) }
-    for group in touched.sorted() { checkOwners(of: group, place) }
+    for record in records { apply(record, at: place) }
+    for group in table.groupIDs where shards[group] == place { checkOwners(of: group, place) }
   }
 
-  private func apply(_ record: GroupRecord, at place: TopicPartition, _ touched: inout Set<GroupID>) {
-    switch record {
-    case .assignmentChanged(let group, let member, let assignment):
-      holdings[group, default: [:]][member] = Holding(
-        epoch: assignment.epoch, places: assignment.assigned.union(assignment.pendingRevocation))
-      touched.insert(group)
-    case .assignmentRemoved(let group, let member), .memberRemoved(let group, let member):
-      holdings[group]?[member] = nil
-    case .groupRemoved(let group): holdings[group] = nil
-    case .offsetCommitted(let group, let read, let committed):
-      let key = GroupPlace(group: group, place: read)
-      if let before = offsets[key], committed.offset < before {
-        world.violate(
-          "CommitNotLost", place, "the offset of group \(group) for \(read) went from \(before) to \(committed.offset)")
-      }
-      offsets[key] = committed.offset
-    case .fenced, .groupChanged, .memberChanged, .targetChanged, .targetRemoved, .offsetRemoved: break
+  /// Checks that an owner has loaded the groups as they were committed, unless a later one has begun to write.
+  func loaded(_ place: TopicPartition, _ loaded: GroupTable, by writer: Int64) {
+    world.count(.shardsLoaded)
+    guard lastFence[place] == writer, loaded.groups != table.groups.filter({ shards[$0.key] == place }) else { return }
+    world.violate("CommitNotLost", place, "the owner with number \(writer) has loaded other groups than were committed")
+  }
+
+  private func apply(_ record: GroupRecord, at place: TopicPartition) {
+    if case .groupChanged(let group, _) = record { shards[group] = place }
+    if case .offsetCommitted(let group, let read, let committed) = record, let before = stored(group, read),
+      committed.offset < before
+    {
+      world.violate(
+        "CommitNotLost", place, "the offset of group \(group) for \(read) went from \(before) to \(committed.offset)")
     }
+    table.apply(record)
+  }
+
+  private func stored(_ group: GroupID, _ place: TopicPartition) -> Offset? {
+    table.groups[group]?.offsets[place]?.offset
   }
 
   /// Checks *OneOwner* against the written assignments.
   private func checkOwners(of group: GroupID, _ shard: TopicPartition) {
     var owners: [TopicPartition: MemberID] = [:]
-    for (member, holding) in (holdings[group] ?? [:]).sorted(by: { $0.key < $1.key }) {
-      for place in holding.places.sorted() {
+    for (member, state) in (table.groups[group]?.members ?? [:]).sorted(by: { $0.key < $1.key }) {
+      for place in state.assignment.held.sorted() {
         if let other = owners.updateValue(member, forKey: place) {
           world.violate("OneOwner", shard, "members \(other) and \(member) of group \(group) both have \(place)")
         }
@@ -83,7 +80,8 @@ final class GroupChecker {
     let key = GroupPlace(group: group, place: place)
     let others = (readers[key] ?? []).filter { $0.member != member }
     for other in others {
-      guard let holding = holdings[group]?[other.member], holding.epoch == other.epoch, holding.places.contains(place)
+      guard let assignment = table.groups[group]?.members[other.member]?.assignment, assignment.epoch == other.epoch,
+        assignment.held.contains(place)
       else { continue }
       world.violate(
         "OneOwner", place,
@@ -101,7 +99,7 @@ final class GroupChecker {
   func committed(_ group: GroupID, _ place: TopicPartition, _ offset: Offset) {
     world.count(.offsetsCommitted)
     let key = GroupPlace(group: group, place: place)
-    guard let written = offsets[key], written >= offset else {
+    guard let written = stored(group, place), written >= offset else {
       return world.violate(
         "CommitNotLost", place, "the commit of \(offset) by group \(group) was answered before it was safe")
     }

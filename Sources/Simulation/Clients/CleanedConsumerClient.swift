@@ -51,10 +51,7 @@ final class CleanedConsumerClient: PartitionClient {
     let (from, last) = (pass?.offset, pass?.last)
     let mayFollow = pass?.isAtEnd == true && world.chance(0.3)
     let asked = mayFollow ? anyBroker() : leader
-    world.call(from: self, to: .broker(asked), timeout: .milliseconds(800)) { [place] process, reply in
-      guard let broker = process as? BrokerProcess, let replica = broker.replica(place) else {
-        return reply(Result<Answer, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
+    world.call(from: self, to: place, on: asked, timeout: .milliseconds(800)) { replica, reply in
       // A new pass begins at the log's start.
       let start = from ?? replica.partition.log.logStartOffset
       reply(
@@ -62,11 +59,11 @@ final class CleanedConsumerClient: PartitionClient {
           Answer(
             batches: batches,
             source: Source(
-              broker: broker.id, leaderEpoch: bounds.leaderEpoch,
+              broker: asked, leaderEpoch: bounds.leaderEpoch,
               cleaned: replica.storage.log.segmentSummaries.map(\.id).filter { $0.cleaning > 0 }),
             logStartOffset: start)
         })
-    } completion: { [self] answer in
+    } completion: { [self] (answer: Result<Answer, Refusal>?) in
       switch answer {
       case .success(let answer)?: take(answer, from: from)
       case .failure(let refusal)? where refusal.reason == .offsetOutOfRange: outOfRange(refusal)

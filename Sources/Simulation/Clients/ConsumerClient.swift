@@ -28,10 +28,7 @@ final class ConsumerClient: PartitionClient {
     world.count(.operations)
     let (from, last, mayFollow) = (offset, last, world.chance(0.3))
     let broker = mayFollow ? anyBroker() : leader
-    world.call(from: self, to: .broker(broker), timeout: .milliseconds(800)) { [place] process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<BrokerReplica.Read, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
+    world.call(from: self, to: place, on: broker, timeout: .milliseconds(800)) { replica, reply in
       reply(replica.read(from: from, after: last, mayFollow: mayFollow))
     } completion: { [self] answer in
       switch answer {

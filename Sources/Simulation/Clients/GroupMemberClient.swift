@@ -4,22 +4,24 @@ import Model
 import Partition
 import RecordBatch
 
-/// A group member that reads its assigned partitions and commits its offsets.
+/// A group member that reads its assigned partitions and commits its offsets. Every second one is static.
+///
+/// It does not wait for its commits, so they overtake each other and its heartbeats.
 final class GroupMemberClient: Process {
   private let world: World
   private let group: GroupID
   private let topic: TopicName
-  private let number: Int
+  private let instanceID: InstanceID?
   private var lives = 0
   private var member: MemberID
   private var epoch: MemberEpoch?
   /// The partitions that it reads, with the next offset; nil until the starting offset is known.
   private var positions: [TopicPartition: Offset?] = [:]
-  private var committed: [TopicPartition: Offset] = [:]
-  private var owner: GroupCoordinatorID?
+  /// The highest offsets that it has tried to commit. It never reads from before them again.
+  private var offered: [TopicPartition: Offset] = [:]
+  private var commitNumber: Int64 = 0
+  private var owner: GroupShardOwner?
   private var leaders: [TopicPartition: BrokerID] = [:]
-  private var calls: UInt64 = 0
-  private var isCalling = false
   /// Why its latest call to the group's coordinator has failed; nil if it has not.
   private(set) var lastFailure: String?
 
@@ -27,7 +29,7 @@ final class GroupMemberClient: Process {
     self.world = world
     self.group = group
     self.topic = topic
-    number = index
+    instanceID = index.isMultiple(of: 2) ? nil : try InstanceID("instance-\(index)")
     member = try MemberID("member-\(index)-0")
     super.init(address: .client(index))
     world.add(self)
@@ -38,128 +40,124 @@ final class GroupMemberClient: Process {
   /// The next offset that it will read.
   func position(_ place: TopicPartition) -> Offset? { positions[place] ?? nil }
 
-  /// Restarts the member with no memory of its previous state.
-  func startAgain() {
+  /// Restarts the member with no memory of its previous state. If it `leaves`, it tells the group once.
+  func startAgain(leaves: Bool) {
     lives += 1
-    guard let next = try? MemberID("member-\(number)-\(lives)") else { return }
+    guard let next = try? MemberID("member-\(address.number)-\(lives)") else { return }
     rejoin()
-    member = next
+    if leaves { call(.heartbeat(heartbeat(instanceID == nil ? .leave : .leaveTemporarily))) { _ in } }
+    (member, offered, commitNumber) = (next, [:], 0)
   }
 
   private func rejoin() {
     for place in positions.keys.sorted() { world.groupChecker.ended(group, member, place) }
     positions = [:]
-    committed = [:]
     epoch = nil
   }
 
   // MARK: Calls
 
-  private func call(_ request: GroupRequest, completion: @escaping (Result<GroupReply, Refusal>?) -> Void) {
+  /// Calls the group's coordinator. `completion` gets nil if that fails, or if the member has started again meanwhile.
+  private func call(_ request: GroupRequest, completion: @escaping (GroupReply?) -> Void) {
     world.count(.operations)
-    calls += 1
-    isCalling = true
-    let (group, own, number, life) = (group, address, calls, lives)
-    guard let owner else {
-      return world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { process, reply in
-        reply((process as? CoordinatorProcess)?.image.groupShard(of: group.description)?.owner.owner)
-      } completion: { [self] (answer: GroupCoordinatorID??) in
-        self.owner = answer ?? nil
-        isCalling = false
-        completion(nil)
-      }
-    }
-    world.call(from: self, to: .groupCoordinator(owner), timeout: .seconds(1)) { process, reply in
+    guard let owner, let id = owner.owner else { return findOwner { completion(nil) } }
+    world.call(from: self, to: .groupCoordinator(id), timeout: .seconds(1)) { [group] process, reply in
+      // A new owner does not know the numbers of earlier commits (docs/limits.md), so no call outlives an ownership.
       guard let node = process as? GroupCoordinatorProcess,
-        let index = node.image.groupShard(of: group.description)?.shard, let shard = node.shard(index)
+        let index = node.image.groupShard(of: group.description)?.shard, let shard = node.shard(index),
+        shard.epoch == owner.epoch
       else {
         return reply(Result<GroupReply, Refusal>.failure(Refusal(.notGroupCoordinator, "not the owner")))
       }
-      shard.submit(request, from: own, number: number, reply)
-    } completion: { [self] answer in
-      isCalling = false
+      shard.submit(request, reply)
+    } completion: { [self, life = lives] answer in
+      guard life == lives else { return completion(nil) }
       switch answer {
       case nil: (self.owner, lastFailure) = (nil, "no answer came")
       case .failure(let refusal)?:
-        if refusal.reason == .notGroupCoordinator { self.owner = nil }
         lastFailure = refusal.message
+        if refusal.reason == .notGroupCoordinator { self.owner = nil }
+        if case .heartbeat = request, [.unknownMemberID, .fencedMemberEpoch].contains(refusal.reason) { rejoin() }
       case .success?: lastFailure = nil
       }
-      completion(life == lives ? answer : nil)
+      completion(try? answer?.get())
+    }
+  }
+
+  private func findOwner(then: @escaping () -> Void) {
+    world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { [group] process, reply in
+      reply((process as? CoordinatorProcess)?.image.groupShard(of: group.description)?.owner)
+    } completion: { [self] (answer: GroupShardOwner??) in
+      owner = answer ?? nil
+      then()
     }
   }
 
   // MARK: Heartbeats
 
-  private func beat() {
-    world.after(world.milliseconds(200...700), self) { [self] in
-      if !isCalling { commitOrBeat() }
-      beat()
-    }
+  private func heartbeat(_ step: GroupHeartbeat.Step) -> GroupHeartbeat {
+    GroupHeartbeat(
+      group: group, member: member, instanceID: instanceID, step: step, subscription: step == .join ? [topic] : nil,
+      owned: Set(positions.keys), wait: world.chance(0.5) ? .milliseconds(500) : .zero)
   }
 
-  private func commitOrBeat() {
-    let offsets = positions.compactMap { place, position in
-      position.flatMap { $0 > committed[place] ?? .zero ? CommitOffsets.Commit(place: place, offset: $0) : nil }
-    }.sorted { $0.place < $1.place }
-    guard let epoch, !offsets.isEmpty, world.chance(0.5) else { return sendHeartbeat() }
-    let request = CommitOffsets(group: group, member: .init(id: member, epoch: epoch), offsets: offsets)
-    call(.commitOffsets(request)) { [self] answer in
-      guard case .success(.offsetsCommitted(let refusals))? = answer else { return noteRefusal(answer) }
-      for (commit, refusal) in zip(offsets, refusals) where refusal == nil {
-        committed[commit.place] = max(committed[commit.place] ?? .zero, commit.offset)
-        world.groupChecker.committed(group, commit.place, commit.offset)
+  private func beat() {
+    world.after(world.milliseconds(50...500), self) { [self] in
+      call(.heartbeat(heartbeat(epoch.map { .stay($0) } ?? .join))) { [self] reply in
+        guard case .heartbeat(let reply)? = reply, let epoch = reply.epoch else { return beat() }
+        if self.epoch == nil { world.count(.membersJoined) }
+        self.epoch = epoch
+        take(reply.assignment, in: epoch)
+        fetchOffsets(in: epoch) { [self] in beat() }
       }
     }
   }
 
-  private func sendHeartbeat() {
-    let heartbeat = GroupHeartbeat(
-      group: group, member: member, step: epoch.map { .stay($0) } ?? .join, subscription: epoch == nil ? [topic] : nil,
-      owned: Set(positions.keys))
-    let isJoining = epoch == nil
-    call(.heartbeat(heartbeat)) { [self] answer in
-      guard case .success(.heartbeat(let reply))? = answer, let epoch = reply.epoch else { return noteRefusal(answer) }
-      if isJoining { world.count(.membersJoined) }
-      self.epoch = epoch
-      take(reply.assignment, in: epoch)
-    }
-  }
-
   private func take(_ assignment: [TopicPartition], in epoch: MemberEpoch) {
+    // Its last commit may arrive before or after the heartbeat that gives the partitions up.
+    if !positions.keys.allSatisfy(assignment.contains) { commit() }
     for place in positions.keys.sorted() where !assignment.contains(place) {
       positions[place] = nil
-      committed[place] = nil
       world.groupChecker.ended(group, member, place)
     }
     for place in assignment {
       world.groupChecker.began(group, member, epoch, place)
       if positions[place] == nil { positions[place] = .some(nil) }
     }
-    if positions.contains(where: { $0.value == nil }) { fetchOffsets() }
   }
 
-  private func fetchOffsets() {
-    guard let epoch else { return }
+  // MARK: Offsets
+
+  /// Finds out where to start in the partitions that are new to it.
+  private func fetchOffsets(in epoch: MemberEpoch, then: @escaping () -> Void) {
     let places = positions.filter { $0.value == nil }.keys.sorted()
+    guard !places.isEmpty else { return then() }
     let least = places.map { world.groupChecker.least(group, $0) }
     let request = FetchOffsets(group: group, member: .init(id: member, epoch: epoch), places: places)
-    call(.fetchOffsets(request)) { [self] answer in
-      guard case .success(.offsets(let offsets))? = answer else { return noteRefusal(answer) }
-      for (index, fetched) in offsets.enumerated() {
-        world.groupChecker.fetched(group, fetched.place, fetched.committed?.offset, least: least[index])
-        guard positions[fetched.place] == .some(nil) else { continue }
-        positions[fetched.place] = fetched.committed?.offset ?? .zero
-        committed[fetched.place] = fetched.committed?.offset ?? .zero
+    call(.fetchOffsets(request)) { [self] reply in
+      defer { then() }
+      guard case .offsets(let offsets)? = reply else { return }
+      for (fetched, least) in zip(offsets, least) {
+        world.groupChecker.fetched(group, fetched.place, fetched.committed?.offset, least: least)
+        positions[fetched.place] = max(fetched.committed?.offset ?? .zero, offered[fetched.place] ?? .zero)
       }
     }
   }
 
-  private func noteRefusal(_ answer: Result<GroupReply, Refusal>?) {
-    guard case .failure(let refusal)? = answer else { return }
-    switch refusal.reason {
-    case .unknownMemberID, .fencedMemberEpoch: rejoin()
-    default: break
+  private func commit() {
+    let offsets = positions.compactMap { place, position in
+      position.flatMap { $0 > offered[place] ?? .zero ? CommitOffsets.Commit(place: place, offset: $0) : nil }
+    }.sorted { $0.place < $1.place }
+    guard let epoch, !offsets.isEmpty else { return }
+    commitNumber += 1
+    for commit in offsets { offered[commit.place] = commit.offset }
+    let request = CommitOffsets(
+      group: group, member: .init(id: member, epoch: epoch), offsets: offsets, number: commitNumber)
+    call(.commitOffsets(request)) { [self] reply in
+      guard case .offsetsCommitted(let refusals)? = reply else { return }
+      for (commit, refusal) in zip(offsets, refusals) where refusal == nil {
+        world.groupChecker.committed(group, commit.place, commit.offset)
+      }
     }
   }
 
@@ -168,8 +166,9 @@ final class GroupMemberClient: Process {
   private func read() {
     world.after(world.milliseconds(20...200), self) { [self] in
       for place in positions.keys.sorted() {
-        if let position = positions[place] ?? nil { fetch(place, from: position) }
+        if let position = position(place) { fetch(place, from: position) }
       }
+      if world.chance(0.4) { commit() }
       read()
     }
   }
@@ -177,15 +176,12 @@ final class GroupMemberClient: Process {
   private func fetch(_ place: TopicPartition, from position: Offset) {
     guard let leader = leaders[place] else { return findLeader(of: place) }
     world.count(.operations)
-    world.call(from: self, to: .broker(leader), timeout: .milliseconds(800)) { process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<Offset, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
+    world.call(from: self, to: place, on: leader, timeout: .milliseconds(800)) { replica, reply in
       reply(replica.read(from: position).map { $0.batches.last?.header.nextOffset ?? position })
-    } completion: { [self] answer in
+    } completion: { [self] (answer: Result<Offset, Refusal>?) in
       switch answer {
       case .success(let next)?:
-        if let known = positions[place], let known { positions[place] = max(known, next) }
+        if let known = self.position(place) { positions[place] = max(known, next) }
       case .failure(let refusal)? where refusal.reason == .offsetOutOfRange:
         world.violate(
           "ReadsAreCommitted", place, "a member at \(position) was told that it is out of range: \(refusal.message)")
@@ -195,10 +191,6 @@ final class GroupMemberClient: Process {
   }
 
   private func findLeader(of place: TopicPartition) {
-    world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { process, reply in
-      reply((process as? CoordinatorProcess)?.image.partition(place)?.leader)
-    } completion: { [self] (answer: BrokerID??) in
-      if let found = answer, let found { leaders[place] = found }
-    }
+    world.findLeader(of: place, for: self) { [self] in leaders[place] = $0 }
   }
 }

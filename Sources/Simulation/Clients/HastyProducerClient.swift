@@ -27,10 +27,7 @@ final class HastyProducerClient: WritingClient {
     let bytes = try batch(of: world.pick(1...3), producer: nil)
     let checksum = try bytes.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }.checksum
     let acks: Acks = world.chance(0.7) ? .leader : .none
-    world.call(from: self, to: .broker(leader), timeout: .seconds(1)) { [place] process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<ProduceAcknowledgement, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
+    world.call(from: self, to: place, on: leader, timeout: .seconds(1)) { replica, reply in
       replica.produce([bytes], acks: acks, completion: reply)
     } completion: { [self] answer in
       guard case .success(let acknowledgement)? = answer else { return findLeader() }

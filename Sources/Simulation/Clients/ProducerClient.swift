@@ -21,13 +21,7 @@ class PartitionClient: Process {
 
   func anyBroker() -> BrokerID { brokers[world.pick(0...brokers.count - 1)] }
 
-  func findLeader() {
-    world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { [place] process, reply in
-      reply((process as? CoordinatorProcess)?.image.partition(place)?.leader)
-    } completion: { [self] (answer: BrokerID??) in
-      if let found = answer, let found { leader = found }
-    }
-  }
+  func findLeader() { world.findLeader(of: place, for: self) { [self] in leader = $0 } }
 }
 
 /// A client that writes to one partition.
@@ -79,7 +73,7 @@ final class ProducerClient: WritingClient {
   private struct Answer {
     let result: Result<ProduceAcknowledgement, Refusal>
     /// The leader epoch that the broker knew.
-    var epoch: LeaderEpoch?
+    let epoch: LeaderEpoch?
   }
 
   private var producer: ProducerID
@@ -145,15 +139,12 @@ final class ProducerClient: WritingClient {
     guard pending.contains(where: { $0 === request }) else { return }
     world.count(.operations)
     let isNext = pending.first === request
-    world.call(from: self, to: .broker(leader), timeout: world.milliseconds(300...3000)) { [place] process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Answer(result: .failure(Refusal(.leaderNotAvailable, "no replica"))))
-      }
+    world.call(from: self, to: place, on: leader, timeout: world.milliseconds(300...3000)) { replica, reply in
       replica.produce(request.batches, acks: .all) { [unowned replica] in
-        reply(Answer(result: $0, epoch: replica.partition.knownEpoch))
+        reply(.success(Answer(result: $0, epoch: replica.partition.knownEpoch)))
       }
-    } completion: { [self] answer in
-      answered(request, answer, wasNext: isNext)
+    } completion: { [self] (answer: Result<Answer, Refusal>?) in
+      answered(request, try? answer?.get(), wasNext: isNext)
     }
   }
 

@@ -16,10 +16,7 @@ final class TrimmingClient: PartitionClient {
   private func trim() {
     world.count(.operations)
     let share = world.chance(0.05) ? 100 : Int64(world.pick(1...40))
-    world.call(from: self, to: .broker(leader), timeout: world.milliseconds(300...3000)) { [place] process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<Offset, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
+    world.call(from: self, to: place, on: leader, timeout: world.milliseconds(300...3000)) { replica, reply in
       replica.deleteRecords(before: Self.offset(share, of: replica.partition), completion: reply)
     } completion: { [self] answer in
       if case .success? = answer {} else { findLeader() }

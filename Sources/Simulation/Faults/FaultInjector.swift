@@ -62,8 +62,9 @@ final class FaultInjector {
     case .group: return stopGroupCoordinator(&chance)
     case .member:
       guard let member = members.randomElement(using: &chance) else { return nil }
-      member.startAgain()
-      return "group member \(member.address.number) killed"
+      let leaves = chance.chance(0.5)
+      member.startAgain(leaves: leaves)
+      return "group member \(member.address.number) \(leaves ? "leaves" : "killed")"
     case .pause:
       guard let process = cluster.broker(machine), !process.isPaused else { return nil }
       return "\(name) stands still for \(pause(process, chance.milliseconds(100...9000)))"

@@ -14,7 +14,7 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
   case coordinator
   /// A group coordinator is killed or hangs.
   case group
-  /// A member of a group is killed.
+  /// A member of a group leaves or is killed.
   case member
   /// A broker's process is paused for a while.
   case pause
@@ -83,7 +83,7 @@ public enum FaultKind: String, CaseIterable, Hashable, Sendable {
     case .blackout: "all machines lose power at once"
     case .coordinator: "the coordinator is killed, hangs, or its machine loses power"
     case .group: "a group coordinator is killed, or hangs"
-    case .member: "a member of a group is killed"
+    case .member: "a member of a group leaves or is killed"
     case .pause: "a broker's process is paused for a while"
     case .cut: "the network is cut between a broker and others"
     case .oneway: "the same, in one direction only"

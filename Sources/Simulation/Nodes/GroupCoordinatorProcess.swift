@@ -63,7 +63,6 @@ final class GroupCoordinatorProcess: MetadataFollower {
           register()
         }
       }
-      for shard in shards.sorted(by: { $0.key < $1.key }).map(\.value) { shard.tick() }
       heartbeat()
     }
   }

@@ -21,8 +21,8 @@ final class SimulatedShard {
   private var isWriting = false
   private var writer: BrokerReplica.Writer?
   private var isClosed = false
-  /// The number of each member's latest call. Earlier calls came over a connection that has closed.
-  private var newestCalls: [Address: UInt64] = [:]
+  /// When the earliest timer is due.
+  private var timerDue: Instant?
 
   private static var policy: GroupPolicy {
     var policy = GroupPolicy()
@@ -58,17 +58,7 @@ final class SimulatedShard {
     handle(.topicsChanged(topics, deleted: []))
   }
 
-  func tick() {
-    if !isClosed { handle(.timeElapsed) }
-  }
-
-  /// Submits a request. Only the latest call of each caller counts.
-  func submit(
-    _ request: GroupRequest, from caller: Address, number: UInt64,
-    _ reply: @escaping (Result<GroupReply, Refusal>) -> Void
-  ) {
-    guard number > newestCalls[caller] ?? 0 else { return }
-    newestCalls[caller] = number
+  func submit(_ request: GroupRequest, _ reply: @escaping (Result<GroupReply, Refusal>) -> Void) {
     nextToken += 1
     completions[RequestToken(nextToken)] = reply
     handle(.requestReceived(request, RequestToken(nextToken)))
@@ -76,8 +66,7 @@ final class SimulatedShard {
 
   private func handle(_ event: GroupShard.Event) {
     var effects: [GroupShard.Effect] = []
-    let time = Timestamp(1_700_000_000_000 + world.now.rawValue / 1_000_000)
-    core.handle(event, at: world.now, time: time, into: &effects)
+    for event in world.wiring.events(event) { core.handle(event, at: world.now, time: world.timestamp, into: &effects) }
     for effect in effects {
       switch effect {
       case .append(let records, let id): pending.append((records, id))
@@ -85,7 +74,19 @@ final class SimulatedShard {
       case .resign: isClosed = true
       }
     }
+    armTimer()
     writeNext()
+  }
+
+  private func armTimer() {
+    guard !isClosed, let due = core.nextDeadline, timerDue.map({ due < $0 }) ?? true else { return }
+    timerDue = due
+    world.after(max(due - world.now, .zero), node) { [self] in
+      guard timerDue == due else { return }
+      timerDue = nil
+      if world.now - due > .milliseconds(500) { handle(.resumed) }
+      handle(.timeElapsed)
+    }
   }
 
   // MARK: Writing
@@ -139,14 +140,7 @@ final class SimulatedShard {
     guard let leader = node.image.partition(place)?.leader else {
       return world.after(.zero, node) { completion(.failure(Refusal(.leaderNotAvailable, "the shard has no leader"))) }
     }
-    world.call(from: node, to: .broker(leader), timeout: timeout, isRepeatable: false) { [place] process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(Result<Answer, Refusal>.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
-      body(replica, reply)
-    } completion: {
-      completion($0)
-    }
+    world.call(from: node, to: place, on: leader, timeout: timeout, isRepeatable: false, body, completion: completion)
   }
 
   // MARK: Loading
@@ -172,7 +166,7 @@ final class SimulatedShard {
       switch answer {
       case .success:
         isWriting = false
-        world.count(.shardsLoaded)
+        world.groupChecker.loaded(place, core.table, by: writer.number)
         handle(.recordsReplayed(fence))
       case .failure(let refusal): reload(after: refusal)
       }

@@ -1,4 +1,5 @@
 public import ClusterMetadata
+public import Group
 public import Model
 public import Partition
 public import SegmentedLog
@@ -16,6 +17,9 @@ open class Wiring {
 
   /// The events that a replica receives immediately after it has requested `effect`.
   open func events(after effect: PartitionEffect, of partition: Partition) -> [PartitionEvent] { [] }
+
+  /// The events that a group shard receives in place of `event`.
+  open func events(_ event: GroupShard.Event) -> [GroupShard.Event] { [event] }
 
   /// The request that the coordinator receives in place of `request`.
   open func request(_ request: MetadataRequest, in image: MetadataImage) -> MetadataRequest { request }
