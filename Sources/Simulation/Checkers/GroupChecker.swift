@@ -48,17 +48,13 @@ final class GroupChecker {
 
   private func apply(_ record: GroupRecord, at place: TopicPartition) {
     if case .groupChanged(let group, _) = record { shards[group] = place }
-    if case .offsetCommitted(let group, let read, let committed) = record, let before = stored(group, read),
-      committed.offset < before
-    {
+    // A commit that was written but never confirmed may be replaced by a late one.
+    if case .offsetCommitted(let group, let read, let committed) = record, committed.offset < least(group, read) {
       world.violate(
-        "CommitNotLost", place, "the offset of group \(group) for \(read) went from \(before) to \(committed.offset)")
+        "CommitNotLost", place,
+        "the offset of group \(group) for \(read) went from \(least(group, read)) to \(committed.offset)")
     }
     table.apply(record)
-  }
-
-  private func stored(_ group: GroupID, _ place: TopicPartition) -> Offset? {
-    table.groups[group]?.offsets[place]?.offset
   }
 
   /// Checks *OneOwner* against the written assignments.
@@ -99,7 +95,7 @@ final class GroupChecker {
   func committed(_ group: GroupID, _ place: TopicPartition, _ offset: Offset) {
     world.count(.offsetsCommitted)
     let key = GroupPlace(group: group, place: place)
-    guard let written = stored(group, place), written >= offset else {
+    guard let written = table.groups[group]?.offsets[place]?.offset, written >= offset else {
       return world.violate(
         "CommitNotLost", place, "the commit of \(offset) by group \(group) was answered before it was safe")
     }

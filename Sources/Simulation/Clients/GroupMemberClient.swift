@@ -21,6 +21,8 @@ final class GroupMemberClient: Process {
   private var offered: [TopicPartition: Offset] = [:]
   private var commitNumber: Int64 = 0
   private var owner: GroupShardOwner?
+  /// The latest ownership that it has heard of. It never goes back to an earlier one.
+  private var ownerEpoch = ShardEpoch(0)
   private var leaders: [TopicPartition: BrokerID] = [:]
   /// Why its latest call to the group's coordinator has failed; nil if it has not.
   private(set) var lastFailure: String?
@@ -40,12 +42,12 @@ final class GroupMemberClient: Process {
   /// The next offset that it will read.
   func position(_ place: TopicPartition) -> Offset? { positions[place] ?? nil }
 
-  /// Restarts the member with no memory of its previous state. If it `leaves`, it tells the group once.
+  /// Restarts the member with no memory of its previous state. If it `leaves`, it tries once to tell the group.
   func startAgain(leaves: Bool) {
-    lives += 1
-    guard let next = try? MemberID("member-\(address.number)-\(lives)") else { return }
+    guard let next = try? MemberID("member-\(address.number)-\(lives + 1)") else { return }
     rejoin()
     if leaves { call(.heartbeat(heartbeat(instanceID == nil ? .leave : .leaveTemporarily))) { _ in } }
+    lives += 1
     (member, offered, commitNumber) = (next, [:], 0)
   }
 
@@ -88,7 +90,7 @@ final class GroupMemberClient: Process {
     world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { [group] process, reply in
       reply((process as? CoordinatorProcess)?.image.groupShard(of: group.description)?.owner)
     } completion: { [self] (answer: GroupShardOwner??) in
-      owner = answer ?? nil
+      if let found = answer ?? nil, found.epoch >= ownerEpoch { (owner, ownerEpoch) = (found, found.epoch) }
       then()
     }
   }

@@ -144,7 +144,10 @@ final class ProducerClient: WritingClient {
         reply(.success(Answer(result: $0, epoch: replica.partition.knownEpoch)))
       }
     } completion: { [self] (answer: Result<Answer, Refusal>?) in
-      answered(request, try? answer?.get(), wasNext: isNext)
+      switch answer {
+      case .failure(let refusal)?: answered(request, Answer(result: .failure(refusal), epoch: nil), wasNext: isNext)
+      case .success?, nil: answered(request, try? answer?.get(), wasNext: isNext)
+      }
     }
   }
 

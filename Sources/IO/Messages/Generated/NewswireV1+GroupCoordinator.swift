@@ -135,8 +135,8 @@ extension NewswireV1 {
     /// The offsets; at most 10,000.
     public var offsets: [NewswireV1.OffsetToCommit] = []
     /// Numbers the member's commits, from 1; 0: not numbered. A commit that the client has given up can arrive after a
-    /// later one. It then does not change the partitions that the later one named. Numbers are remembered until another
-    /// group coordinator takes over the group.
+    /// later one. It then does not change the offsets that the later one has committed with success. Numbers are
+    /// remembered until another group coordinator takes over the group.
     public var number: Int64 = 0
 
     /// The message with every field at its default.
