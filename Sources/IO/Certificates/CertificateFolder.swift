@@ -30,10 +30,13 @@ public struct CertificateFolder: Sendable {
     Files(certificate: "\(path)/\(kind.certificateFile)", key: "\(path)/\(kind.keyFile)")
   }
 
-  /// The paths of an issued certificate and its key.
-  public func files(of request: CertificateRequest) -> Files {
-    Files(certificate: "\(path)/\(request.fileStem).pem", key: "\(path)/\(request.fileStem)-key.pem")
+  /// The paths of the certificate and key of a client, or of a node with a name like `broker-3`.
+  public func files(named name: String) -> Files {
+    Files(certificate: "\(path)/\(name).pem", key: "\(path)/\(name)-key.pem")
   }
+
+  /// The paths of an issued certificate and its key.
+  public func files(of request: CertificateRequest) -> Files { files(named: request.fileStem) }
 
   /// Creates the folder if necessary, and a cluster's two authorities in it.
   ///

@@ -16,6 +16,8 @@ final class GroupChecker {
   private var shards: [GroupID: TopicPartition] = [:]
   /// The commits that were confirmed to members.
   private var acknowledged: [GroupPlace: Offset] = [:]
+  /// The writer numbers under which the offsets were last written.
+  private var offsetWriters: [GroupPlace: Int64] = [:]
   /// The readers of each partition, as the members see it.
   private var readers: [GroupPlace: [(member: MemberID, epoch: MemberEpoch)]] = [:]
 
@@ -35,8 +37,8 @@ final class GroupChecker {
         "the owner with number \(writer) has written at \(batch.header.baseOffset) of \(place), after the fence of "
           + "number \(fence)")
     }
-    for record in records { apply(record, at: place) }
-    for group in table.groupIDs where shards[group] == place { checkOwners(of: group, place) }
+    for record in records { apply(record, at: place, by: writer) }
+    for case .assignmentChanged(let group, _, _) in records { checkOwners(of: group, place) }
   }
 
   /// Checks that an owner has loaded the groups as they were committed, unless a later one has begun to write.
@@ -46,13 +48,17 @@ final class GroupChecker {
     world.violate("CommitNotLost", place, "the owner with number \(writer) has loaded other groups than were committed")
   }
 
-  private func apply(_ record: GroupRecord, at place: TopicPartition) {
+  private func apply(_ record: GroupRecord, at place: TopicPartition, by writer: Int64) {
     if case .groupChanged(let group, _) = record { shards[group] = place }
-    // A commit that was written but never confirmed may be replaced by a late one.
-    if case .offsetCommitted(let group, let read, let committed) = record, committed.offset < least(group, read) {
-      world.violate(
-        "CommitNotLost", place,
-        "the offset of group \(group) for \(read) went from \(least(group, read)) to \(committed.offset)")
+    if case .offsetCommitted(let group, let read, let committed) = record {
+      // A shard forgets the order of commits when it is loaded. A late one may then replace one that was never confirmed.
+      let isSameLoad = offsetWriters.updateValue(writer, forKey: GroupPlace(group: group, place: read)) == writer
+      let written = isSameLoad ? table.groups[group]?.offsets[read]?.offset : nil
+      let least = max(written ?? .zero, least(group, read))
+      if committed.offset < least {
+        world.violate(
+          "CommitNotLost", place, "the offset of group \(group) for \(read) went from \(least) to \(committed.offset)")
+      }
     }
     table.apply(record)
   }

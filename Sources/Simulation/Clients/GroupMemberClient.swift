@@ -22,7 +22,7 @@ final class GroupMemberClient: Process {
   private var commitNumber: Int64 = 0
   private var owner: GroupShardOwner?
   /// The latest ownership that it has heard of. It never goes back to an earlier one.
-  private var ownerEpoch = ShardEpoch(0)
+  private var shardEpoch = ShardEpoch(0)
   private var leaders: [TopicPartition: BrokerID] = [:]
   /// Why its latest call to the group's coordinator has failed; nil if it has not.
   private(set) var lastFailure: String?
@@ -90,7 +90,7 @@ final class GroupMemberClient: Process {
     world.call(from: self, to: .coordinator, timeout: .milliseconds(500)) { [group] process, reply in
       reply((process as? CoordinatorProcess)?.image.groupShard(of: group.description)?.owner)
     } completion: { [self] (answer: GroupShardOwner??) in
-      if let found = answer ?? nil, found.epoch >= ownerEpoch { (owner, ownerEpoch) = (found, found.epoch) }
+      if let found = answer ?? nil, found.epoch >= shardEpoch { (owner, shardEpoch) = (found, found.epoch) }
       then()
     }
   }

@@ -70,11 +70,8 @@ final class ProducerClient: WritingClient {
     }
   }
 
-  private struct Answer {
-    let result: Result<ProduceAcknowledgement, Refusal>
-    /// The leader epoch that the broker knew.
-    let epoch: LeaderEpoch?
-  }
+  /// What a replica has answered, and the leader epoch that it knew.
+  private typealias Answer = (result: Result<ProduceAcknowledgement, Refusal>, epoch: LeaderEpoch?)
 
   private var producer: ProducerID
   private var epoch = ProducerEpoch(0)
@@ -139,15 +136,11 @@ final class ProducerClient: WritingClient {
     guard pending.contains(where: { $0 === request }) else { return }
     world.count(.operations)
     let isNext = pending.first === request
-    world.call(from: self, to: place, on: leader, timeout: world.milliseconds(300...3000)) { replica, reply in
-      replica.produce(request.batches, acks: .all) { [unowned replica] in
-        reply(.success(Answer(result: $0, epoch: replica.partition.knownEpoch)))
-      }
-    } completion: { [self] (answer: Result<Answer, Refusal>?) in
-      switch answer {
-      case .failure(let refusal)?: answered(request, Answer(result: .failure(refusal), epoch: nil), wasNext: isNext)
-      case .success?, nil: answered(request, try? answer?.get(), wasNext: isNext)
-      }
+    world.call(from: self, to: .broker(leader), timeout: world.milliseconds(300...3000)) { [place] process, reply in
+      guard let replica = (process as? BrokerProcess)?.replica(place) else { return reply((.failure(.noReplica), nil)) }
+      replica.produce(request.batches, acks: .all) { [unowned replica] in reply(($0, replica.partition.knownEpoch)) }
+    } completion: { [self] (answer: Answer?) in
+      answered(request, answer, wasNext: isNext)
     }
   }
 

@@ -84,7 +84,7 @@ final class SimulatedShard {
     world.after(max(due - world.now, .zero), node) { [self] in
       guard timerDue == due else { return }
       timerDue = nil
-      if world.now - due > .milliseconds(500) { handle(.resumed) }
+      if world.now - due > GroupShard.latenessMax { handle(.resumed) }
       handle(.timeElapsed)
     }
   }

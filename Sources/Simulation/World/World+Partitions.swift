@@ -10,9 +10,7 @@ extension World {
     completion: @escaping (Result<Answer, Refusal>?) -> Void
   ) {
     call(from: caller, to: .broker(broker), timeout: timeout, isRepeatable: isRepeatable) { process, reply in
-      guard let replica = (process as? BrokerProcess)?.replica(place) else {
-        return reply(.failure(Refusal(.leaderNotAvailable, "no replica")))
-      }
+      guard let replica = (process as? BrokerProcess)?.replica(place) else { return reply(.failure(.noReplica)) }
       body(replica, reply)
     } completion: {
       completion($0)
@@ -27,4 +25,9 @@ extension World {
       if let leader = answer ?? nil { found(leader) }
     }
   }
+}
+
+extension Refusal {
+  /// The answer of a broker that has no replica of the partition.
+  static var noReplica: Refusal { Refusal(.leaderNotAvailable, "no replica") }
 }

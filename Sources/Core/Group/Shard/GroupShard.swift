@@ -24,9 +24,12 @@ public struct GroupShard: Sendable {
     case topicsChanged(GroupTopics, deleted: [TopicID])
     /// Time has passed. Due at `nextDeadline`, but may come at any time.
     case timeElapsed
-    /// This process has stood still, so heartbeats may be waiting to be read.
+    /// This process has stood still, so heartbeats may be waiting to be read: a timer is over `latenessMax` late.
     case resumed
   }
+
+  /// How late a timer may be without a pause of the whole process.
+  public static let latenessMax = Duration.milliseconds(500)
 
   /// An action to take. Effects must be carried out in order.
   public enum Effect: Hashable, Sendable {

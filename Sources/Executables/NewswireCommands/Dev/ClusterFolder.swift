@@ -17,9 +17,7 @@ struct ClusterFolder: Sendable {
   var nodeAuthority: String { CertificateFolder(tls).files(of: .node).certificate }
   var clientEnvironment: String { "\(path)/client.env" }
   /// The certificate created for the user.
-  var clientCertificate: CertificateFolder.Files {
-    CertificateFolder.Files(certificate: "\(tls)/\(Self.client).pem", key: "\(tls)/\(Self.client)-key.pem")
-  }
+  var clientCertificate: CertificateFolder.Files { CertificateFolder(tls).files(named: Self.client) }
   func folder(of node: PlannedNode) -> String { "\(path)/\(node.name)" }
   func configuration(of node: PlannedNode) -> String { "\(folder(of: node))/\(node.role).yaml" }
   func log(of node: PlannedNode) -> String { "\(path)/run/\(node.name).log" }

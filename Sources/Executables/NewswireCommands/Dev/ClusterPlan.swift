@@ -48,11 +48,12 @@ struct ClusterPlan: Hashable, Sendable {
     case .broker: settings.append(NodeSetting("data.folders", .list(["\(folder)/data"])))
     case .groupCoordinator, .client: break
     }
+    let certificates = CertificateFolder(tls)
     settings += [
-      NodeSetting("tls.certificate", .text("\(tls)/\(node.name).pem")),
-      NodeSetting("tls.key", .text("\(tls)/\(node.name)-key.pem")),
-      NodeSetting("tls.node-authority", .text(CertificateFolder(tls).files(of: .node).certificate)),
-      NodeSetting("tls.client-authority", .text(CertificateFolder(tls).files(of: .client).certificate)),
+      NodeSetting("tls.certificate", .text(certificates.files(named: node.name).certificate)),
+      NodeSetting("tls.key", .text(certificates.files(named: node.name).key)),
+      NodeSetting("tls.node-authority", .text(certificates.files(of: .node).certificate)),
+      NodeSetting("tls.client-authority", .text(certificates.files(of: .client).certificate)),
       NodeSetting("metrics.address", .text("127.0.0.1:\(node.metricsPort)")),
       NodeSetting("shutdown.grace", .text("2s")),
     ]

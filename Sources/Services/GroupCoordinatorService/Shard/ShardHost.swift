@@ -43,8 +43,6 @@ final class ShardHost {
 
   /// The pause before loading again, and a longer one once that has failed for `startPatience`: each attempt writes a fence.
   private static let reloadAfter = (first: Duration.milliseconds(200), later: Duration.seconds(1))
-  /// A timer that is later than this shows a pause of the process.
-  private static let latenessMax = Duration.milliseconds(500)
   /// How long loading may fail at first without a warning: brokers may still be starting, or creating the log.
   private static let startPatience = Duration.seconds(10)
   /// The maximum number of pending calls, not counting heartbeats that are held until something changes.
@@ -152,7 +150,7 @@ final class ShardHost {
     guard !isClosed, let deadline = core.nextDeadline else { return }
     timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak self] in
       guard let self else { return }
-      if loop.now - deadline > Self.latenessMax { handle(.resumed) }
+      if loop.now - deadline > GroupShard.latenessMax { handle(.resumed) }
       handle(.timeElapsed)
     }
   }
