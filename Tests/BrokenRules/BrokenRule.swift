@@ -27,6 +27,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
   case trustsUnsynced = "a log that is never synced counts as whole after a crash"
   case cutsHollowLogs = "a compacted log is kept where an unclean election cuts its newer records"
   case hidesLosses = "readers are not told of records that an unclean election has lost"
+  case trustsOlderRecords = "records of an older epoch pass for those that a reader has read"
   case admitsLateCommits = "a commit counts although a later one has overtaken it"
   case answersBeforeCommit = "a group's coordinator answers before it has written"
   case loadsRemovedMembers = "a shard is loaded without its tombstones"
@@ -54,6 +55,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
     case .trustsUnsynced: TrustsUnsynced()
     case .cutsHollowLogs: CutsHollowLogs()
     case .hidesLosses: HidesLosses()
+    case .trustsOlderRecords: TrustsOlderRecords()
     case .admitsLateCommits: AdmitsLateCommits()
     case .answersBeforeCommit: AnswersBeforeCommit()
     case .loadsRemovedMembers: LoadsRemovedMembers()
@@ -66,7 +68,7 @@ enum BrokenRule: String, CaseIterable, Sendable {
     var plan = HistoryPlan()
     switch self {
     case .takesMissingForNew: plan.faults = [.vanish, .kill]
-    case .cutsHollowLogs, .hidesLosses: (plan.faults, plan.faultCount) = ([.unclean], 8)
+    case .cutsHollowLogs, .hidesLosses, .trustsOlderRecords: (plan.faults, plan.faultCount) = ([.unclean], 8)
     case .ignoresBrokerEpoch:
       // Replicas are lost and come back with less data, while messages about their earlier state are still in transit.
       (plan.faults, plan.groupMembers) = ([.vanish, .disk, .kill, .slow, .cut], 0)
@@ -270,7 +272,11 @@ private final class CutsHollowLogs: Wiring {
 }
 
 private final class HidesLosses: Wiring {
-  override var tellsOfLosses: Bool { false }
+  override func readHistory(_ history: ReadHistory) -> ReadHistory { ReadHistory() }
+}
+
+private final class TrustsOlderRecords: Wiring {
+  override func readHistory(_ history: ReadHistory) -> ReadHistory { ReadHistory(servedIn: history.servedIn) }
 }
 
 private final class AdmitsLateCommits: Wiring {

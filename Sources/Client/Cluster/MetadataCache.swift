@@ -142,11 +142,14 @@ struct MetadataCache {
   }
 
   /// The partition's leader; nil if there is none or it is unknown.
-  func leader(of partition: TopicPartition) -> Int32? {
+  func leader(of partition: TopicPartition) -> Int32? { state(of: partition)?.leader }
+
+  /// What is known about the partition; nil if nothing is.
+  func state(of partition: TopicPartition) -> Partition? {
     guard let topic = topics[partition.topic], topic.partitions.indices.contains(Int(partition.partition)) else {
       return nil
     }
-    return topic.partitions[Int(partition.partition)].leader
+    return topic.partitions[Int(partition.partition)]
   }
 
   /// The best broker to read from in `rack`: the leader if it is there, otherwise an in-sync replica there if possible,

@@ -243,7 +243,8 @@ final class ConsumeSession {
       partitions: starts.map { start in
         NewswireV1.ConsumePartition(
           topic: start.partition.topic, topicID: topicID(of: start.partition),
-          partition: start.partition.partition, start: start.position.message, leaderEpoch: start.leaderEpoch)
+          partition: start.partition.partition, start: start.position.message, leaderEpoch: start.leaderEpoch,
+          epochs: start.epochs)
       },
       form: .batches, untilEnd: untilEnd, maxBytes: Int32(clamping: options.answerBytes), rack: rack,
       checked: starts.contains { wrong[$0.partition] != nil })
@@ -285,7 +286,8 @@ final class ConsumeSession {
     }
     let answer = untilEnd ? answer.ending(at: plan.end(of: partition, highWatermark: answer.highWatermark)) : answer
     plan.received(
-      partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith, isEnd: answer.end)
+      partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith,
+      epochs: answer.epochs, isEnd: answer.end)
     if known == nil { noteStart(of: partition, answer, on: stream) }
     if !stream.unanswered.isEmpty, stream.unanswered.remove(partition) != nil {
       progress[partition]?.noteAnswer(in: answer.leaderEpoch)

@@ -1,3 +1,4 @@
+internal import Messages
 internal import Model
 
 /// Decides which streams a consumer has open. It starts with one per leader, for all partitions that the leader has.
@@ -15,6 +16,8 @@ struct FetchPlan {
     var position: StartPosition
     /// The leader epoch in which the records before `position` were read. With it, a broker can tell if they are lost.
     var leaderEpoch: Int32?
+    /// The leader epochs in which they were written. Without them, a broker notices only some losses.
+    var epochs: [NewswireV1.EpochStart] = []
   }
 
   /// An action for the consumer.
@@ -42,6 +45,7 @@ struct FetchPlan {
   private struct Entry {
     var position: StartPosition
     var leaderEpoch: Int32?
+    var epochs: [NewswireV1.EpochStart] = []
     var reading = Reading.waits(until: nil)
     var failures = 0
     /// The first high watermark heard of, for a reader that stops there.
@@ -100,7 +104,7 @@ struct FetchPlan {
   mutating func assign(_ starts: [Start]) {
     for start in starts {
       if entries[start.partition] != nil { unassign([start.partition]) }
-      entries[start.partition] = Entry(position: start.position)
+      entries[start.partition] = Entry(position: start.position, leaderEpoch: start.leaderEpoch)
     }
   }
 
@@ -131,12 +135,14 @@ struct FetchPlan {
 
   /// Records have arrived.
   mutating func received(
-    _ partition: TopicPartition, on id: StreamID, nextOffset: Int64, leaderEpoch: Int32? = nil, isEnd: Bool
+    _ partition: TopicPartition, on id: StreamID, nextOffset: Int64, leaderEpoch: Int32? = nil,
+    epochs: [NewswireV1.EpochStart] = [], isEnd: Bool
   ) {
     guard reads(partition, on: id) else { return }
     entries[partition]!.position = .offset(nextOffset)
     // A new leader that vouches for nothing yet leaves the position in the epoch that it had.
     if let leaderEpoch { entries[partition]!.leaderEpoch = leaderEpoch }
+    if !epochs.isEmpty { entries[partition]!.epochs = epochs }
     entries[partition]!.failures = 0
     entries[partition]!.unknownSince = nil
     if isEnd {
@@ -277,11 +283,11 @@ struct FetchPlan {
     nextStream += 1
     streams[nextStream] = Stream(leader: leader, partitions: Set(all))
     for partition in all { entries[partition]!.reading = .read(nextStream) }
-    effects.append(
-      .open(
-        nextStream, leader: leader,
-        all.map { Start(partition: $0, position: entries[$0]!.position, leaderEpoch: entries[$0]!.leaderEpoch) }))
-    return effects
+    let starts = all.map { partition in
+      let entry = entries[partition]!
+      return Start(partition: partition, position: entry.position, leaderEpoch: entry.leaderEpoch, epochs: entry.epochs)
+    }
+    return effects + [.open(nextStream, leader: leader, starts)]
   }
 
   /// Closes a stream. Its remaining partitions wait for another one.
@@ -309,6 +315,7 @@ struct FetchPlan {
     let begins = resetPolicy == .earliest || isLate
     entries[partition]!.position = begins ? .beginning : .end
     entries[partition]!.leaderEpoch = nil
+    entries[partition]!.epochs = []
     if !isLate, let end = error.metadata[begins ? "log_start_offset" : "log_end_offset"].flatMap({ Int64($0) }) {
       pendingEffects.append(.cut(partition, at: end))
     }

@@ -12,6 +12,8 @@ final class PartitionProgress: Sendable {
 
   private let offset = Atomic<Int64>(-1)
   private let epoch = Atomic<Int32>(0)
+  /// Held to change `epoch` or to read it, as it must fit `offset`. Most records change only the offset.
+  private let epochChange = Mutex(())
   private let deliveredEpoch = Atomic<Int32>(-1)
   private let cuts = Mutex<[Cut]>([])
   private let revoked = Atomic<Bool>(false)
@@ -23,16 +25,17 @@ final class PartitionProgress: Sendable {
 
   /// The next offset to read and the last record's leader epoch; nil until something has been processed.
   var processed: (offset: Int64, leaderEpoch: Int32)? {
-    // In this order, a lost offset never comes with the epoch of the records that replace it.
-    let epoch = epoch.load(ordering: .acquiring)
-    let offset = offset.load(ordering: .acquiring)
-    return offset < 0 ? nil : (offset, epoch)
+    let pair = epochChange.withLock { _ in (offset.load(ordering: .acquiring), epoch.load(ordering: .relaxed)) }
+    return pair.0 < 0 ? nil : pair
   }
 
   /// Marks everything before `next` as processed.
   func advance(to next: Int64, leaderEpoch: Int32) {
-    offset.store(next, ordering: .releasing)
-    epoch.store(leaderEpoch, ordering: .releasing)
+    guard epoch.load(ordering: .relaxed) != leaderEpoch else { return offset.store(next, ordering: .releasing) }
+    epochChange.withLock { _ in
+      offset.store(next, ordering: .releasing)
+      epoch.store(leaderEpoch, ordering: .relaxed)
+    }
   }
 
   /// Notes that the records received so far count only up to `end`.

@@ -306,13 +306,13 @@ final class GroupSession {
   }
 
   /// Starts reading partitions, except those taken away in the meantime.
-  private func read(_ tokens: [TopicPartition: PartitionProgress], from committed: [TopicPartition: Int64]) {
+  private func read(_ tokens: [TopicPartition: PartitionProgress], from committed: [TopicPartition: Offset]) {
     guard !isLeaving else { return }
     var starts: [FetchPlan.Start] = []
     for (partition, token) in tokens.sorted(by: { $0.key < $1.key }) where progress[partition] === token {
       guard !token.isRevoked else { continue }
       if let offset = committed[partition] {
-        starts.append(.init(partition: partition, position: .offset(offset)))
+        starts.append(start(of: partition, at: offset))
       } else {
         switch options.resetPolicy {
         case .earliest: starts.append(.init(partition: partition, position: .beginning))
@@ -336,6 +336,14 @@ final class GroupSession {
     let ends = options.resetPolicy == .latest ? read.filter { committed[$0] == nil } : []
     guard !ends.isEmpty, options.autoCommitInterval != nil else { return }
     loop.schedule(after: Self.startPause) { [weak self] in self?.commitProcessed(Set(ends)) { _ in } }
+  }
+
+  /// Starts at a committed offset, and asks whether the records before it have been lost since they were read.
+  private func start(of partition: TopicPartition, at committed: Offset) -> FetchPlan.Start {
+    // Any client may have committed the epoch. A broker would wait for one that has not begun.
+    let present = link.cache.state(of: partition)?.leaderEpoch ?? -1
+    let epoch = committed.leaderEpoch.flatMap { $0 >= 0 && $0 <= present ? $0 : nil }
+    return FetchPlan.Start(partition: partition, position: .offset(committed.next), leaderEpoch: epoch)
   }
 
   /// True if the partition was created after the member joined, so that all its records are later ones.

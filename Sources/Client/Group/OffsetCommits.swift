@@ -45,7 +45,7 @@ final class OffsetCommits {
   /// The group's committed offsets for some partitions.
   struct Fetched: Sendable {
     /// The next offset to read; partitions without a committed offset are missing.
-    var offsets: [TopicPartition: Int64] = [:]
+    var offsets: [TopicPartition: GroupSession.Offset] = [:]
     /// Partitions that the group coordinator does not know.
     var unknown: Set<TopicPartition> = []
   }
@@ -229,7 +229,9 @@ extension OffsetCommits.Fetched {
   fileprivate mutating func take(_ answer: NewswireV1.FetchOffsetsResponse) -> NewswireError? {
     for offset in answer.offsets {
       let partition = TopicPartition(offset.topic, offset.partition)
-      if let next = offset.offset { offsets[partition] = next }
+      if let next = offset.offset {
+        offsets[partition] = GroupSession.Offset(next: next, leaderEpoch: offset.leaderEpoch)
+      }
       guard let error = offset.error.map({ NewswireError($0) }) else { continue }
       guard error.reason == .unknownTopic || error.reason == .partitionOutOfRange else { return error }
       unknown.insert(partition)

@@ -11,6 +11,24 @@ public struct ReadBounds: Hashable, Sendable {
   public let leaderEpoch: LeaderEpoch
 }
 
+/// What a reader knows about the records before its position. With it, a replica can tell whether an unclean election
+/// has replaced them.
+public struct ReadHistory: Hashable, Sendable {
+  /// How many of the latest epochs a reader is told. If its losses go back further, only their start is told too late.
+  public static let epochsMax = 4
+
+  /// The leader epoch in which they were served. A replica that does not know it yet cannot judge.
+  public var servedIn: LeaderEpoch?
+  /// The leader epochs in which they were written, or the latest of those, or none.
+  public var writtenIn: LeaderEpochHistory
+
+  /// Creates a history; by default that of a reader that knows nothing.
+  public init(servedIn: LeaderEpoch? = nil, writtenIn: LeaderEpochHistory = LeaderEpochHistory()) {
+    self.servedIn = servedIn
+    self.writtenIn = writtenIn
+  }
+}
+
 extension Partition {
   /// All in-sync replicas have acknowledged everything before this offset. Nil unless this replica leads.
   public var highWatermark: Offset? {
@@ -84,19 +102,21 @@ extension Partition {
     if case .leader(let leadership) = role { leadership.highWatermark >= leadership.startOffset } else { true }
   }
 
-  /// The refusal for a reader that was served the records before `offset` in `epoch`, if the log has since diverged.
-  public func divergence(
-    of epoch: LeaderEpoch?, before offset: Offset, in epochs: LeaderEpochHistory
-  ) -> Refusal? {
-    guard let epoch, let present = visible?.epoch else { return nil }
+  /// The refusal for a reader at `offset`, if this log with its `epochs` has not got the records that it has read.
+  public func divergence(from read: ReadHistory, before offset: Offset, in epochs: LeaderEpochHistory) -> Refusal? {
+    let written = read.writtenIn.epoch(at: offset - 1)
+    guard let epoch = read.servedIn ?? written, let present = visible?.epoch else { return nil }
     // A follower may have yet to truncate its log, so it leaves the verdict to the leader.
     guard epoch <= present else { return notLeader() ?? epochMismatch(epoch) }
-    // This log may have no records of that epoch at all.
-    let end = epochs.entries.first { $0.epoch > epoch }?.startOffset ?? log.logEndOffset
-    guard epoch < present, end < offset else { return nil }
+    guard epoch < present else { return nil }
+    // This log may have no records of the reader's epoch at all, but older ones that were never replicated.
+    let later = epochs.entries.first { $0.epoch > written ?? epoch }?.startOffset ?? log.logEndOffset
+    let end = min(later, epochs.firstDifference(from: read.writtenIn) ?? later)
+    guard end < offset else { return nil }
     return notLeader()
       ?? Refusal(
-        .fencedLeaderEpoch, "epoch \(epoch) of \(name) ended at offset \(end), before offset \(offset)",
+        .fencedLeaderEpoch,
+        "\(name) has lost the records that it had from offset \(end) to \(offset) in epoch \(epoch)",
         metadata: ["end_offset": "\(end)", "leader_epoch": "\(present)"])
   }
 }

@@ -231,26 +231,21 @@ final class Checker {
     world.violate("TimesAreFound", place, "a search for \(time) in \(place) found \(texts[0]), not \(texts[1])")
   }
 
-  /// Checks that a reader is served only if what it read last is still part of the log. It cannot be told if that was
-  /// replaced by records of no later epoch than the one in which it read (docs/limits.md).
+  /// Checks that a reader is served only if what it read last is still part of the log.
   func readOn(_ place: TopicPartition, in epoch: LeaderEpoch, after last: LastRead) {
     let era = world.eras[place, epoch]
-    guard era.number > world.eras[place, last.epoch].number, !isReadable(last.batch, in: era),
-      let known = committed[era]
-    else { return }
-    let end = last.batch.header.nextOffset
-    guard !known.batches.values.contains(where: { $0.nextOffset >= end && $0.epoch ?? .zero <= last.epoch }) else {
-      return
-    }
+    guard era.number > world.eras[place, last.epoch].number, !isReadable(last.batch, in: era) else { return }
     world.violate(
       "ReadsAreCommitted", place,
       "a consumer was not told that the batch at \(last.batch.header.baseOffset) of \(place) has been lost")
   }
 
-  /// Checks that a reader is told of lost records only across an unclean election.
+  /// Checks that a reader is told of lost records only if an unclean election has removed them.
   func toldOfLoss(_ place: TopicPartition, in epoch: LeaderEpoch, _ last: LastRead) {
     world.count(.divergencesTold)
-    guard world.eras[place, epoch] == world.eras[place, last.epoch] else { return }
+    let era = world.eras[place, epoch]
+    let isKept = committed[era]?.batches[last.batch.header.baseOffset] == Content(last.batch.header)
+    guard era == world.eras[place, last.epoch] || isKept else { return }
     world.violate(
       "ReadsAreCommitted", place,
       "a consumer was told that the batch at \(last.batch.header.baseOffset) of \(place) has been lost")

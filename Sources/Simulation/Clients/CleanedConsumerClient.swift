@@ -16,6 +16,7 @@ final class CleanedConsumerClient: PartitionClient {
 
   private struct Answer {
     let batches: [SimulatedLog.Stored]
+    let history: ReadHistory
     let source: Source
     let logStartOffset: Offset
   }
@@ -55,9 +56,9 @@ final class CleanedConsumerClient: PartitionClient {
       // A new pass begins at the log's start.
       let start = from ?? replica.partition.log.logStartOffset
       reply(
-        replica.read(from: start, after: last, mayFollow: mayFollow).map { batches, bounds in
+        replica.read(from: start, after: last, mayFollow: mayFollow).map { batches, bounds, history in
           Answer(
-            batches: batches,
+            batches: batches, history: history,
             source: Source(
               broker: asked, leaderEpoch: bounds.leaderEpoch,
               cleaned: replica.storage.log.segmentSummaries.map(\.id).filter { $0.cleaning > 0 }),
@@ -89,7 +90,7 @@ final class CleanedConsumerClient: PartitionClient {
       }
       pass.view.take(batch, from: pass.start)
       pass.offset = batch.header.nextOffset
-      pass.last = LastRead(batch: batch, epoch: answer.source.leaderEpoch)
+      pass.last = LastRead(batch: batch, history: answer.history)
     }
     pass.isAtEnd = pass.offset >= world.checker.committedEnd(era)
     self.pass = pass

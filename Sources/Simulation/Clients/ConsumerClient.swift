@@ -2,10 +2,13 @@ import Model
 import Partition
 import RecordBatch
 
-/// The last batch that a consumer has read, and the leader epoch in which it was served.
+/// The last batch that a consumer has read, and what it was told with it.
 struct LastRead {
   let batch: SimulatedLog.Stored
-  let epoch: LeaderEpoch
+  let history: ReadHistory
+
+  /// The leader epoch in which it was served.
+  var epoch: LeaderEpoch { history.servedIn ?? .zero }
 }
 
 /// A consumer that reads one partition from its beginning. It checks that no record is missing or duplicated, and that
@@ -32,7 +35,7 @@ final class ConsumerClient: PartitionClient {
       reply(replica.read(from: from, after: last, mayFollow: mayFollow))
     } completion: { [self] answer in
       switch answer {
-      case .success(let read)?: for batch in read.batches { take(batch, in: read.bounds.leaderEpoch) }
+      case .success(let read)?: for batch in read.batches { take(batch, read.history) }
       case .failure(let refusal)? where refusal.reason == .offsetOutOfRange:
         world.violate(
           "ReadsAreCommitted", place, "a consumer at \(from) was told that it is out of range: \(refusal.message)")
@@ -42,7 +45,7 @@ final class ConsumerClient: PartitionClient {
     }
   }
 
-  private func take(_ batch: SimulatedLog.Stored, in epoch: LeaderEpoch) {
+  private func take(_ batch: SimulatedLog.Stored, _ history: ReadHistory) {
     let header = batch.header
     guard header.nextOffset > offset else { return }
     world.count(.batchesRead)
@@ -50,7 +53,7 @@ final class ConsumerClient: PartitionClient {
       return world.violate("OffsetsAreDense", place, "a consumer at \(offset) was given \(header.baseOffset) next")
     }
     offset = header.nextOffset
-    last = LastRead(batch: batch, epoch: epoch)
+    last = LastRead(batch: batch, history: history)
     if let fault = sequences.take(header) { world.violate("IdempotentOnce", place, "a consumer read \(fault)") }
   }
 }

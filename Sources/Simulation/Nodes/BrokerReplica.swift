@@ -13,7 +13,7 @@ final class BrokerReplica {
     let completion: ((Result<ProduceAcknowledgement, Refusal>) -> Void)?
   }
 
-  typealias Read = (batches: [SimulatedLog.Stored], bounds: ReadBounds)
+  typealias Read = (batches: [SimulatedLog.Stored], bounds: ReadBounds, history: ReadHistory)
 
   /// The writer of a group shard, which fences writers with lower numbers.
   struct Writer {
@@ -134,7 +134,7 @@ final class BrokerReplica {
   ) -> Result<Read, Refusal> {
     do throws(Refusal) {
       guard !partition.mayHaveDiverged else { throw Refusal(.leaderNotAvailable, "the log is being compared") }
-      if let last, world.wiring.tellsOfLosses { try checkContinuity(last, before: offset) }
+      if let last { try checkContinuity(last, before: offset) }
       let bounds = try partition.bounds(from: offset, mayFollow: mayFollow)
       if let last, offset > bounds.logStartOffset { world.checker.readOn(place, in: bounds.leaderEpoch, after: last) }
       let limit = world.wiring.readLimit(bounds, of: partition)
@@ -145,13 +145,15 @@ final class BrokerReplica {
       } else {
         world.cleaningChecker.served(place, from: offset, by: broker.id, in: bounds.leaderEpoch)
       }
-      return .success((batches, bounds))
+      let told = storage.log.epochs.entries(before: batches.last?.header.nextOffset ?? offset)
+      let epochs = LeaderEpochHistory(entries: told.suffix(ReadHistory.epochsMax)) ?? LeaderEpochHistory()
+      return .success((batches, bounds, ReadHistory(servedIn: bounds.leaderEpoch, writtenIn: epochs)))
     } catch { return .failure(error) }
   }
 
   private func checkContinuity(_ last: LastRead, before offset: Offset) throws(Refusal) {
-    guard let refusal = partition.divergence(of: last.epoch, before: offset, in: storage.log.epochs)
-    else { return }
+    let history = world.wiring.readHistory(last.history)
+    guard let refusal = partition.divergence(from: history, before: offset, in: storage.log.epochs) else { return }
     if refusal.metadata["end_offset"] != nil, let epoch = partition.leaderEpoch {
       world.checker.toldOfLoss(place, in: epoch, last)
     }

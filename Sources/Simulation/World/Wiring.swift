@@ -45,8 +45,8 @@ open class Wiring {
   /// False if a compacted log is truncated even where that leaves it incomplete.
   open var copiesHollowLogs: Bool { true }
 
-  /// False if readers are served without a look at the leader epoch in which they have read before.
-  open var tellsOfLosses: Bool { true }
+  /// What a replica looks at of that which a reader knows about the records it has read.
+  open func readHistory(_ history: ReadHistory) -> ReadHistory { history }
 
   /// False if disk folders do not remember which replicas they have held.
   open var listsReplicas: Bool { true }

@@ -1,3 +1,4 @@
+import Messages
 import Model
 import Testing
 
@@ -30,11 +31,13 @@ struct FetchPlanTests {
     var plan = FetchPlan(resetPolicy: policy)
     plan.assign([start(a)])
     _ = plan.plan(now: .ms(0)) { _ in 1 }
-    plan.received(a, on: 1, nextOffset: 10, leaderEpoch: 3, isEnd: false)
+    let epochs = [NewswireV1.EpochStart(leaderEpoch: 2, startOffset: 5)]
+    plan.received(a, on: 1, nextOffset: 10, leaderEpoch: 3, epochs: epochs, isEnd: false)
     // From a leader whose high watermark is still behind.
     plan.received(a, on: 1, nextOffset: 10, leaderEpoch: nil, isEnd: false)
     let moved = plan.plan(now: .ms(0)) { _ in 2 }
-    #expect(moved.last == .open(2, leader: 2, [.init(partition: a, position: .offset(10), leaderEpoch: 3)]))
+    let resumed = FetchPlan.Start(partition: a, position: .offset(10), leaderEpoch: 3, epochs: epochs)
+    #expect(moved.last == .open(2, leader: 2, [resumed]))
     let fenced = NewswireError(.fencedLeaderEpoch, "epoch 3 ended earlier", metadata: ["end_offset": "5"])
     plan.streamEnded(2, error: fenced, now: .ms(0), using: &random)
     let effects = plan.plan(now: .ms(0)) { _ in 2 }

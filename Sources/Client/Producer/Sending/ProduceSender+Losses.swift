@@ -9,6 +9,8 @@ struct AcknowledgedEnd: Hashable {
   let topicID: [UInt8]
   var offset: Int64
   var leaderEpoch: Int32
+  /// The first offset that is known to have been written in that epoch.
+  var epochStart: Int64?
   /// True once the sequence numbers have started over. A leader then accepts new records even if it lacks these.
   var isUnchained = false
   /// False if later records were acknowledged without an offset.
@@ -52,9 +54,14 @@ extension ProduceSender {
       acknowledged[run.slot]?.isLast = false
       return
     }
-    let end = AcknowledgedEnd(
-      topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
-    if let known = acknowledged[run.slot], known.topicID == topicID, known.offset >= end.offset { return }
+    // The leader may have forgotten the epoch of duplicates that it has deleted.
+    var end = AcknowledgedEnd(
+      topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch,
+      epochStart: offset >= answer.logStartOffset ? offset : nil)
+    if let known = acknowledged[run.slot], known.topicID == topicID {
+      guard known.offset < end.offset else { return }
+      if known.leaderEpoch == end.leaderEpoch { end.epochStart = known.epochStart ?? end.epochStart }
+    }
     acknowledged[run.slot] = end
   }
 
@@ -124,7 +131,8 @@ extension ProduceSender {
             .init(
               topic: end.topicID.isEmpty ? partition.topic : "", topicID: end.topicID,
               partition: partition.partition, start: .offset(end.offset),
-              leaderEpoch: end.leaderEpoch)
+              leaderEpoch: end.leaderEpoch,
+              epochs: end.epochStart.map { [.init(leaderEpoch: end.leaderEpoch, startOffset: $0)] } ?? [])
           ], form: .batches, untilEnd: true, maxBytes: 1))
       stream.finishSending()
       guard let answer = try await stream.next() else { return .kept(isFollowed: true) }

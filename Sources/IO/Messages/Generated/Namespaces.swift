@@ -154,6 +154,7 @@ public enum NewswireV1 {
     NewswireV1.Header.self,
     NewswireV1.TopicReference.self,
     NewswireV1.PartitionReference.self,
+    NewswireV1.EpochStart.self,
     NewswireV1.TopicPartitions.self,
     NewswireV1.ErrorDetail.self,
     NewswireV1.LogCompaction.self,

@@ -37,11 +37,8 @@ extension NewswireV1 {
   /// producer gets the same error if its first request does not arrive within a second: send that one first.
   ///
   /// If everything before the refused number was acknowledged, either error can mean that records are lost: an unclean
-  /// election chose a leader without them. To check before continuing, call Consume with `until_end` from the offset after
-  /// the last acknowledged record, with the `leader_epoch` of its acknowledgement. If records are lost, the error shows
-  /// where the loss begins: FENCED_LEADER_EPOCH in `end_offset`, OFFSET_OUT_OF_RANGE in a lower `log_end_offset`. If the
-  /// call returns records, nothing is lost (but see docs/limits.md). A request whose response was lost may be in the log
-  /// even if its retry is refused with UNKNOWN_PRODUCER_ID. Sending it again in the next epoch can then write it twice.
+  /// election chose a leader without them. EpochStart says how to check. A request whose response was lost may be in the
+  /// log even if its retry is refused with UNKNOWN_PRODUCER_ID. Sending it again in the next epoch can then write it twice.
   public struct ProducerState: Message {
     /// The producer's id, from AllocateProducer; never 0. Ids from 2^62 are reserved for the cluster.
     public var producerID: Int64 = 0
@@ -291,11 +288,12 @@ extension NewswireV1 {
     public var partition: Int32? = nil
     /// Where to start. Default: the beginning.
     public var start: OneOfStart? = nil
-    /// The `leader_epoch` of the response (not of the batch) with the record before `offset`. If the log has diverged
-    /// since, the call fails for good with FENCED_LEADER_EPOCH, and an `end_offset` from which on records read are lost.
+    /// The `leader_epoch` of the response with the record before `offset`. Without `epochs`, it reveals only some losses.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
+    /// The `epochs` that were received last, at most four, to be told if the records before `offset` have been lost since.
+    public var epochs: [NewswireV1.EpochStart] = []
 
     /// The message with every field at its default.
     public init() {}
@@ -306,13 +304,15 @@ extension NewswireV1 {
       topicID: [UInt8] = [],
       partition: Int32? = nil,
       start: OneOfStart? = nil,
-      leaderEpoch: Int32? = nil
+      leaderEpoch: Int32? = nil,
+      epochs: [NewswireV1.EpochStart] = []
     ) {
       self.topic = topic
       self.topicID = topicID
       self.partition = partition
       self.start = start
       self.leaderEpoch = leaderEpoch
+      self.epochs = epochs
     }
 
     /// Where to start. Default: the beginning.
@@ -342,8 +342,7 @@ extension NewswireV1 {
     public var logStartOffset: Int64 = 0
     /// The last stable offset, exclusive. Reserved for transactions; currently the same as `high_watermark`.
     public var lastStableOffset: Int64 = 0
-    /// The offset after this response, from which to continue after an interruption. If compaction has removed records, it
-    /// can be greater than the last record's offset + 1.
+    /// The offset from which to continue after an interruption. Compaction can put it beyond the last record's offset + 1.
     public var nextOffset: Int64 = 0
     /// The partition's leader epoch when this was read.
     public var leaderEpoch: Int32 = 0
@@ -356,6 +355,8 @@ extension NewswireV1 {
     public var error: NewswireV1.ErrorDetail? = nil
     /// The records, in structured form.
     public var records: [NewswireV1.Record] = []
+    /// The latest epochs of the records before `next_offset`. Empty: the same as were received or named before.
+    public var epochs: [NewswireV1.EpochStart] = []
     /// The batches, in batch form. The first may begin before `log_start_offset`, or the record that the start has found.
     public var batches: Bytes.Payload = .none
 
@@ -376,6 +377,7 @@ extension NewswireV1 {
       end: Bool = false,
       error: NewswireV1.ErrorDetail? = nil,
       records: [NewswireV1.Record] = [],
+      epochs: [NewswireV1.EpochStart] = [],
       batches: Bytes.Payload = .none
     ) {
       self.topic = topic
@@ -390,6 +392,7 @@ extension NewswireV1 {
       self.end = end
       self.error = error
       self.records = records
+      self.epochs = epochs
       self.batches = batches
     }
   }
@@ -404,8 +407,7 @@ extension NewswireV1 {
     public var maxWait: GoogleProtobuf.Duration? = nil
     /// Return as soon as this many bytes can be read. Default 1.
     public var minBytes: Int32 = 0
-    /// The maximum size of the records in the response, in bytes. A single batch or record that is larger is sent alone.
-    /// Default 1 MiB, at most 3.5 MiB.
+    /// The maximum size of the records in the response, in bytes, as in ConsumeRequest.
     public var maxBytes: Int32 = 0
     /// Which transactional records to return.
     public var isolationLevel: NewswireV1.IsolationLevel = .init(rawValue: 0)
@@ -456,6 +458,8 @@ extension NewswireV1 {
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
+    /// The `epochs` that were received last, as in ConsumePartition.
+    public var epochs: [NewswireV1.EpochStart] = []
 
     /// The message with every field at its default.
     public init() {}
@@ -467,7 +471,8 @@ extension NewswireV1 {
       partition: Int32 = 0,
       offset: Int64 = 0,
       maxBytes: Int32 = 0,
-      leaderEpoch: Int32? = nil
+      leaderEpoch: Int32? = nil,
+      epochs: [NewswireV1.EpochStart] = []
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -475,6 +480,7 @@ extension NewswireV1 {
       self.offset = offset
       self.maxBytes = maxBytes
       self.leaderEpoch = leaderEpoch
+      self.epochs = epochs
     }
   }
 
@@ -482,8 +488,7 @@ extension NewswireV1 {
   public struct FetchResponse: Message {
     /// One for each partition of the request, in the same order.
     public var partitions: [NewswireV1.FetchedPartition] = []
-    /// In batch form: the batches of all partitions, in the order of `partitions`. Each partition's share is given by its
-    /// `batches_bytes`.
+    /// In batch form: the batches of all partitions, in their order. Each one's share is given by its `batches_bytes`.
     public var batches: Bytes.Payload = .none
 
     /// The message with every field at its default.
@@ -520,11 +525,12 @@ extension NewswireV1 {
     public var leaderEpoch: Int32 = 0
     /// The records, in structured form.
     public var records: [NewswireV1.Record] = []
-    /// In batch form: the size of this partition's share of the response's `batches`. The first batch can start before the
-    /// requested offset.
+    /// In batch form: this partition's share of the response's `batches`, in bytes. Its first batch can start earlier.
     public var batchesBytes: Int32 = 0
     /// Set if the partition could not be read.
     public var error: NewswireV1.ErrorDetail? = nil
+    /// The latest epochs of the records before `next_offset`. Empty if that has not moved.
+    public var epochs: [NewswireV1.EpochStart] = []
 
     /// The message with every field at its default.
     public init() {}
@@ -541,7 +547,8 @@ extension NewswireV1 {
       leaderEpoch: Int32 = 0,
       records: [NewswireV1.Record] = [],
       batchesBytes: Int32 = 0,
-      error: NewswireV1.ErrorDetail? = nil
+      error: NewswireV1.ErrorDetail? = nil,
+      epochs: [NewswireV1.EpochStart] = []
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -554,6 +561,7 @@ extension NewswireV1 {
       self.records = records
       self.batchesBytes = batchesBytes
       self.error = error
+      self.epochs = epochs
     }
   }
 
@@ -1377,6 +1385,7 @@ extension NewswireV1.ConsumePartition: WireMessage {
     default: self.start = nil
     }
     self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 8 ? .some(wire.pointee.leader_epoch) : nil
+    CValue.assign(&self.epochs, wire.pointee.epochs, wire.pointee.n_epochs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ConsumePartition>, in arena: Arena) {
@@ -1406,6 +1415,7 @@ extension NewswireV1.ConsumePartition: WireMessage {
       wire.pointee.leader_epoch_presence_case = .init(8)
       wire.pointee.leader_epoch = value
     }
+    (wire.pointee.n_epochs, wire.pointee.epochs) = arena.messages(self.epochs)
   }
 }
 
@@ -1435,6 +1445,7 @@ extension NewswireV1.ConsumeResponse: WireMessage {
     self.end = wire.pointee.end != 0
     self.error = wire.pointee.error.map { .init(wire: $0) }
     CValue.assign(&self.records, wire.pointee.records, wire.pointee.n_records)
+    CValue.assign(&self.epochs, wire.pointee.epochs, wire.pointee.n_epochs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ConsumeResponse>, in arena: Arena) {
@@ -1451,6 +1462,7 @@ extension NewswireV1.ConsumeResponse: WireMessage {
     wire.pointee.end = self.end ? 1 : 0
     if let message = self.error { wire.pointee.error = arena.message(message) }
     (wire.pointee.n_records, wire.pointee.records) = arena.messages(self.records)
+    (wire.pointee.n_epochs, wire.pointee.epochs) = arena.messages(self.epochs)
   }
 
   /// The same as `batches`.
@@ -1517,6 +1529,7 @@ extension NewswireV1.FetchPartition: WireMessage {
     self.offset = wire.pointee.offset
     self.maxBytes = wire.pointee.max_bytes
     self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 6 ? .some(wire.pointee.leader_epoch) : nil
+    CValue.assign(&self.epochs, wire.pointee.epochs, wire.pointee.n_epochs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__FetchPartition>, in arena: Arena) {
@@ -1530,6 +1543,7 @@ extension NewswireV1.FetchPartition: WireMessage {
       wire.pointee.leader_epoch_presence_case = .init(6)
       wire.pointee.leader_epoch = value
     }
+    (wire.pointee.n_epochs, wire.pointee.epochs) = arena.messages(self.epochs)
   }
 }
 
@@ -1587,6 +1601,7 @@ extension NewswireV1.FetchedPartition: WireMessage {
     CValue.assign(&self.records, wire.pointee.records, wire.pointee.n_records)
     self.batchesBytes = wire.pointee.batches_bytes
     self.error = wire.pointee.error.map { .init(wire: $0) }
+    CValue.assign(&self.epochs, wire.pointee.epochs, wire.pointee.n_epochs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__FetchedPartition>, in arena: Arena) {
@@ -1602,6 +1617,7 @@ extension NewswireV1.FetchedPartition: WireMessage {
     (wire.pointee.n_records, wire.pointee.records) = arena.messages(self.records)
     wire.pointee.batches_bytes = self.batchesBytes
     if let message = self.error { wire.pointee.error = arena.message(message) }
+    (wire.pointee.n_epochs, wire.pointee.epochs) = arena.messages(self.epochs)
   }
 }
 

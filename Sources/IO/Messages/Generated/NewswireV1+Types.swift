@@ -140,6 +140,32 @@ extension NewswireV1 {
     }
   }
 
+  /// Where the records of one leader epoch begin. A list of them, oldest first, tells in which epochs the records before a
+  /// position were written: each goes on until the next one begins. A reader keeps the list that it was given last, and
+  /// names it with the offset at which it reads on. If an unclean election has replaced any of those records, the partition
+  /// fails for good with FENCED_LEADER_EPOCH. The metadata `end_offset` then tells from where on they are lost.
+  ///
+  /// A producer checks its acknowledged records likewise: with a Consume call with `until_end`, from the offset after the
+  /// last of them, that names the `leader_epoch` and `base_offset` of the acknowledgement.
+  public struct EpochStart: Message {
+    /// The leader epoch.
+    public var leaderEpoch: Int32 = 0
+    /// The offset of the first record that is known to have been written in it.
+    public var startOffset: Int64 = 0
+
+    /// The message with every field at its default.
+    public init() {}
+
+    /// The message with these fields; what is left out has its default.
+    public init(
+      leaderEpoch: Int32 = 0,
+      startOffset: Int64 = 0
+    ) {
+      self.leaderEpoch = leaderEpoch
+      self.startOffset = startOffset
+    }
+  }
+
   /// Identifies some partitions of one topic.
   public struct TopicPartitions: Message {
     /// The topic's name.
@@ -439,6 +465,31 @@ extension NewswireV1.PartitionReference: WireMessage {
     wire.pointee.topic = arena.string(self.topic)
     wire.pointee.topic_id = arena.bytes(self.topicID)
     wire.pointee.partition = self.partition
+  }
+}
+
+extension NewswireV1.EpochStart: WireMessage {
+  /// The message's full name.
+  public static let messageName = "newswire.v1.EpochStart"
+  package typealias Wire = Newswire__V1__EpochStart
+  package static let schema = MessageSchema(of: Newswire__V1__EpochStart.self, newswire__v1__epoch_start__init)
+
+  /// Reads the message from its bytes; throws if they are not exactly one.
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// The message as bytes.
+  public func encoded() -> EncodedMessage { WireCodec.encode(self) }
+
+  package mutating func assign(_ wire: UnsafePointer<Newswire__V1__EpochStart>) {
+    self.leaderEpoch = wire.pointee.leader_epoch
+    self.startOffset = wire.pointee.start_offset
+  }
+
+  package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__EpochStart>, in arena: Arena) {
+    newswire__v1__epoch_start__init(wire)
+    wire.pointee.leader_epoch = self.leaderEpoch
+    wire.pointee.start_offset = self.startOffset
   }
 }
 

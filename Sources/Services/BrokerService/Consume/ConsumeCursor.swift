@@ -2,6 +2,7 @@ internal import ClusterMetadata
 internal import Messages
 internal import Model
 internal import Node
+internal import Partition
 internal import Runtime
 internal import Transport
 
@@ -36,7 +37,8 @@ final class ConsumeCursor {
   private let context: CallContext
   private weak var owner: (any CursorOwner)?
   private var start: ConsumeStart
-  private var leaderEpoch: LeaderEpoch?
+  /// What is known about the records before `start`.
+  private(set) var history: ReadHistory
   private var end: Offset?
   private var source: (any ConsumeSource)?
   /// Since when there has been no replica to read from.
@@ -62,7 +64,7 @@ final class ConsumeCursor {
     place = part.place
     topic = part.topic.description
     start = part.start
-    leaderEpoch = part.leaderEpoch
+    history = part.history
     self.readOptions = readOptions
     self.calls = calls
     self.context = context
@@ -94,7 +96,7 @@ final class ConsumeCursor {
   private func openElsewhere(_ channel: Channel, _ choice: Choice) {
     guard let relay = owner?.relay(over: channel, readOptions) else { return }
     let remote = RemoteSource(
-      place, at: start, leaderEpoch: leaderEpoch, bytesMax: readOptions.bytesMax, relay: relay,
+      place, at: start, after: history, bytesMax: readOptions.bytesMax, relay: relay,
       wake: { [weak self] in self?.wake() })
     source = remote
     watch(choice) { [weak self, weak remote] in
@@ -145,7 +147,7 @@ final class ConsumeCursor {
   private func openHere(_ choice: Choice) {
     if case .timestamp = start { givenUp = Latch() }
     LocalSource.open(
-      place, at: start, leaderEpoch: leaderEpoch, previousEnd: end, readOptions, unless: givenUp, lanes: calls.lanes,
+      place, at: start, after: history, previousEnd: end, readOptions, unless: givenUp, lanes: calls.lanes,
       loop: context.loop, wake: { [weak self] in self?.wake() }
     ) { [weak self] result in
       guard let self, !isClosed else {
@@ -157,7 +159,7 @@ final class ConsumeCursor {
         self.source = source
         end = source.end
         // Its first turn may come late, and the next leader's end would be a later one.
-        if start.isEnd { (start, leaderEpoch) = (.offset(source.start), nil) }
+        if start.isEnd { start = .offset(source.start) }
         if readOptions.mayFollow { watch(choice) { [weak self] in self?.becameStale() } }
         owner?.isReady(self)
       case .failure(let refusal): failed(refusal)
@@ -203,7 +205,7 @@ final class ConsumeCursor {
       lostSince = nil
       start = .offset(Offset(answer.nextOffset))
       hasAnswered = true
-      leaderEpoch = answer.epochToResumeWith.map { LeaderEpoch($0) } ?? leaderEpoch
+      history.follow(answer)
       owner?.took(.answer(ended(answer), packed: packed, hasMore: hasMore), self)
     case .waiting:
       isWaiting = source != nil

@@ -1,6 +1,7 @@
 internal import ClusterMetadata
 internal import Messages
 internal import Model
+internal import Partition
 internal import Transport
 
 /// A validated `Consume` request, with one entry per partition.
@@ -10,7 +11,7 @@ struct ConsumePlan: Sendable {
     let topic: TopicName
     let place: TopicPartition
     let start: ConsumeStart
-    let leaderEpoch: LeaderEpoch?
+    let history: ReadHistory
   }
 
   private static let partitionsMax = 10_000
@@ -87,19 +88,15 @@ struct ConsumePlan: Sendable {
   ) throws(Refusal) -> [Part] {
     let topic = try image.topic(called: wanted.topic, id: wanted.topicID)
     let start = try start(wanted)
-    var epoch: LeaderEpoch?
-    if let known = wanted.leaderEpoch {
-      guard known >= 0 else {
-        throw Refusal(.invalidRequest, "leader_epoch is \(known)", field: "partitions.leader_epoch")
-      }
-      epoch = LeaderEpoch(known)
-    }
+    var history = try ReadHistory(leaderEpoch: wanted.leaderEpoch, epochs: wanted.epochs)
+    // Any other start does not follow on records that were read.
+    if case .offset = start {} else { history = ReadHistory() }
     if let partition = wanted.partition {
       _ = try topic.state(of: partition)
-      return [Part(topic: topic.name, place: topic.place(partition), start: start, leaderEpoch: epoch)]
+      return [Part(topic: topic.name, place: topic.place(partition), start: start, history: history)]
     }
     return topic.partitions.indices.map {
-      Part(topic: topic.name, place: topic.place(Int32($0)), start: start, leaderEpoch: epoch)
+      Part(topic: topic.name, place: topic.place(Int32($0)), start: start, history: history)
     }
   }
 

@@ -1,5 +1,6 @@
 internal import Messages
 internal import Model
+internal import Partition
 internal import Runtime
 
 /// The source of one partition's records: a replica on this broker, or another broker. Belongs to the call's loop.
@@ -33,7 +34,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
 
   /// Opens the replica of `place` for a caller on `loop`. `wake` and `completion` are called there.
   static func open(
-    _ place: TopicPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, previousEnd: Offset?,
+    _ place: TopicPartition, at start: ConsumeStart, after history: ReadHistory, previousEnd: Offset?,
     _ readOptions: ReadOptions, unless givenUp: Latch?, lanes: BrokerLanes, loop: EventLoop, wake: @escaping () -> Void,
     completion: @escaping (Result<LocalSource, Refusal>) -> Void
   ) {
@@ -46,7 +47,7 @@ final class LocalSource: ConsumeSource, @unchecked Sendable {
       }
       do throws(Refusal) {
         PartitionReader.open(
-          try lane.partition(place), at: start, leaderEpoch: leaderEpoch, previousEnd: previousEnd, readOptions,
+          try lane.partition(place), at: start, after: history, previousEnd: previousEnd, readOptions,
           unless: givenUp, wake: { if loop.isCurrent { waking() } else { loop.execute(waking) } }, completion: done)
       } catch {
         done(.failure(error))

@@ -5,6 +5,7 @@ internal import Messages
 internal import Model
 internal import Node
 internal import Observability
+internal import Partition
 internal import Runtime
 internal import SegmentedLog
 internal import Transport
@@ -19,8 +20,8 @@ final class FetchOperation: CursorOwner {
   private static let silenceMax = Duration.seconds(2)
   /// How long partitions wait for those before them to read first.
   private static let turnsPatience = Duration.milliseconds(200)
-  /// The size of a partition's numeric answer fields.
-  private static let partitionBytesMax = 90
+  /// The size of a partition's numeric answer fields, and of its epochs.
+  private static let partitionBytesMax = 90 + ReadHistory.epochsMax * 18
 
   private let call: UnaryCall<NewswireV1.FetchResponse>
   private let calls: BrokerCalls
@@ -130,7 +131,7 @@ final class FetchOperation: CursorOwner {
         leaderKnownAs: wanted.leaderEpoch.map { LeaderEpoch($0) }, rack: request.rack, isChecked: request.checked)
       let part = ConsumePlan.Part(
         topic: topic.name, place: topic.place(wanted.partition), start: .offset(Offset(wanted.offset)),
-        leaderEpoch: nil)
+        history: try ReadHistory(leaderEpoch: nil, epochs: wanted.epochs))
       return ConsumeCursor(part, readOptions, calls, call.context, index: index, owner: self)
     } catch {
       refuse(index, error)
@@ -245,6 +246,7 @@ final class FetchOperation: CursorOwner {
       return
     }
     guard sizes[index] == 0 || sizes[index] + size <= cursor.readOptions.bytesMax else { return isWaitOver = true }
+    if answer.nextOffset != offsets[index] { answers[index].epochs = cursor.history.epochs() }
     answers[index].nextOffset = answer.nextOffset
     if size > 0 {
       bytes += size
@@ -264,7 +266,7 @@ final class FetchOperation: CursorOwner {
     hasFailures = true
     guard sizes[index] == 0 else { return }
     answers[index].error = API.ErrorDetail(refusal)
-    answers[index].nextOffset = offsets[index]
+    (answers[index].nextOffset, answers[index].epochs) = (offsets[index], [])
     let end = refusal.metadata["log_end_offset"].flatMap(Int64.init) ?? -1
     answers[index].logStartOffset = refusal.metadata["log_start_offset"].flatMap(Int64.init) ?? -1
     (answers[index].highWatermark, answers[index].lastStableOffset) = (end, end)

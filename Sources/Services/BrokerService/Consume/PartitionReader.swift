@@ -77,8 +77,10 @@ final class PartitionReader {
   private var preparedBytes = 0
   /// True if decoded records were dropped since the last answer. That ends the turn, which might otherwise never end.
   private var wasDisplaced = false
-  /// The leader epoch in which the last read began; at first, the one in which the reader was opened.
-  private var readIn: LeaderEpoch?
+  /// The replica's epochs when the last read began; at first, when the reader was opened.
+  private var history: ReadHistory
+  /// The epoch of the record before `position`, as far as the caller knows.
+  private var toldEpoch: LeaderEpoch?
   /// What the caller has last been told. Both can change without any record for it.
   private var told: (position: Offset, isCaughtUp: Bool)?
   /// True after corrupt data was read. The next read then verifies it on disk before an error is reported.
@@ -94,8 +96,8 @@ final class PartitionReader {
   private var givenUp: Latch?
 
   private init(
-    _ partition: LocalPartition, from position: Offset, until end: Offset?, _ readOptions: ReadOptions,
-    wake: @escaping () -> Void
+    _ partition: LocalPartition, from position: Offset, after known: ReadHistory, until end: Offset?,
+    _ readOptions: ReadOptions, wake: @escaping () -> Void
   ) {
     self.partition = partition
     self.position = position
@@ -103,13 +105,14 @@ final class PartitionReader {
     self.readOptions = readOptions
     self.wake = wake
     topicID = partition.place.topic.bytes
-    readIn = partition.state.visible?.epoch
+    history = partition.readHistory
+    toldEpoch = known.writtenIn.epoch(at: position - 1)
   }
 
   /// Finds the start position. `previousEnd` is the end that an earlier reader of the same call had. A search by time
   /// is left out if `givenUp` is set before its turn.
   static func open(
-    _ partition: LocalPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, previousEnd: Offset?,
+    _ partition: LocalPartition, at start: ConsumeStart, after history: ReadHistory, previousEnd: Offset?,
     _ readOptions: ReadOptions, unless givenUp: Latch?, wake: @escaping () -> Void,
     completion: @escaping (Result<PartitionReader, Refusal>) -> Void
   ) {
@@ -123,14 +126,14 @@ final class PartitionReader {
         // A follower will catch up, but what a leader lacks has been lost in an unclean election.
         if partition.state.leaderEpoch != nil { end = min(end, bounds.limit) }
         return PartitionReader(
-          partition, from: position, until: readOptions.untilEnd ? end : nil, readOptions, wake: wake)
+          partition, from: position, after: history, until: readOptions.untilEnd ? end : nil, readOptions, wake: wake)
       }
       switch start {
       case .beginning: completion(.success(make(bounds.logStartOffset)))
       case .end: completion(.success(make(bounds.limit)))
       case .offset(let offset):
         // Check the epoch first: a caller that read in another epoch may know of more offsets than this replica.
-        if let refusal = partition.state.divergence(of: leaderEpoch, before: offset, in: log.epochs) { throw refusal }
+        if let refusal = partition.state.divergence(from: history, before: offset, in: log.epochs) { throw refusal }
         partition.bounds(from: offset, mayFollow: readOptions.mayFollow) { completion($0.map { _ in make(offset) }) }
       case .timestamp(let time):
         // A follower may not have written all that is acknowledged, and only what it has is searched.
@@ -158,7 +161,7 @@ final class PartitionReader {
         return completion(.waiting)
       }
       // While the caller has paused, an unclean election may have replaced what it had read.
-      if let refusal = partition.state.divergence(of: readIn, before: position, in: partition.log.epochs) {
+      if let refusal = partition.state.divergence(from: history, before: position, in: partition.log.epochs) {
         return completion(.failed(refusal))
       }
     }
@@ -170,7 +173,7 @@ final class PartitionReader {
       let hasMore = !exchange(&wasDisplaced, with: false) && !prepared.isEmpty
       return completion(.answer(news(), packed: part.records, hasMore: hasMore))
     }
-    readIn = partition.state.visible?.epoch
+    history = partition.readHistory
     do throws(Refusal) {
       let bounds = try partition.bounds(from: position, mayFollow: readOptions.mayFollow)
       guard end.map({ position < $0 }) ?? true else { return completion(.answer(news())) }
@@ -208,7 +211,7 @@ final class PartitionReader {
   // MARK: Steps
 
   /// True if the replica's role has changed since the last read began. The log may have other records by now.
-  private var isReadOutdated: Bool { readIn != partition.state.visible?.epoch }
+  private var isReadOutdated: Bool { history.servedIn != partition.state.visible?.epoch }
 
   private var isCaughtUp: Bool { position >= partition.state.visible?.end ?? position && partition.state.knowsEnd }
 
@@ -319,8 +322,18 @@ final class PartitionReader {
       lastStableOffset: highWatermark, nextOffset: position.rawValue,
       leaderEpoch: visible?.epoch.rawValue ?? 0,
       caughtUp: isCaughtUp,
-      end: end.map { position >= $0 } ?? false)
+      end: end.map { position >= $0 } ?? false, epochs: position.rawValue <= highWatermark ? epochsToTell() : [])
   }
+
+  private func epochsToTell() -> [NewswireV1.EpochStart] {
+    let epoch = history.writtenIn.epoch(at: position - 1)
+    return exchange(&toldEpoch, with: epoch) == epoch ? [] : history.epochs(before: position)
+  }
+}
+
+extension LocalPartition {
+  /// What a reader can know about the records that it reads here now.
+  fileprivate var readHistory: ReadHistory { ReadHistory(servedIn: state.visible?.epoch, writtenIn: log.epochs) }
 }
 
 extension Result where Success == PartsRead?, Failure == LogFailure {

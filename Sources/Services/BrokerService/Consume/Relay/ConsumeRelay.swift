@@ -2,6 +2,7 @@ internal import Bytes
 internal import Messages
 internal import Model
 internal import Node
+internal import Partition
 internal import Runtime
 internal import Transport
 
@@ -126,7 +127,8 @@ extension RemoteSource {
       case .end: .end(true)
       }
     return NewswireV1.ConsumePartition(
-      topicID: place.topic.bytes, partition: place.partition.rawValue, start: start, leaderEpoch: leaderEpoch?.rawValue)
+      topicID: place.topic.bytes, partition: place.partition.rawValue, start: start,
+      leaderEpoch: history.servedIn?.rawValue, epochs: history.epochs())
   }
 }
 

@@ -2,6 +2,7 @@ internal import Bytes
 internal import Messages
 internal import Model
 internal import Node
+internal import Partition
 internal import Runtime
 internal import Transport
 
@@ -126,7 +127,8 @@ extension RemoteSource {
 
   fileprivate var wanted: NewswireV1.FetchPartition {
     NewswireV1.FetchPartition(
-      topicID: place.topic.bytes, partition: place.partition.rawValue, offset: offset, maxBytes: Int32(bytesMax))
+      topicID: place.topic.bytes, partition: place.partition.rawValue, offset: offset, maxBytes: Int32(bytesMax),
+      epochs: history.epochs())
   }
 }
 
@@ -144,7 +146,7 @@ extension NewswireV1.FetchResponse {
       return NewswireV1.ConsumeResponse(
         highWatermark: part.highWatermark, logStartOffset: part.logStartOffset, lastStableOffset: part.lastStableOffset,
         nextOffset: part.nextOffset, leaderEpoch: part.leaderEpoch, error: part.error, records: part.records,
-        batches: .bytes(bytes[end - size..<end]))
+        epochs: part.epochs, batches: .bytes(bytes[end - size..<end]))
     }
   }
 }

@@ -1,14 +1,15 @@
 internal import Messages
 internal import Model
+internal import Partition
 
 /// One partition on another broker. Keeps the answers that its relay brings until the caller takes them.
 final class RemoteSource: ConsumeSource {
   let place: TopicPartition
-  /// The leader epoch in which the caller has read the record before the first one, if the caller has named it.
-  let leaderEpoch: LeaderEpoch?
   let relay: any ReadRelay
   /// Where the answers so far end.
   private(set) var position: ConsumeStart
+  /// What is known about the records before `position`.
+  private(set) var history: ReadHistory
   /// The maximum size of the next answer.
   private(set) var bytesMax: Int
   private(set) var answers: [NewswireV1.ConsumeResponse] = []
@@ -21,12 +22,12 @@ final class RemoteSource: ConsumeSource {
   private let wake: () -> Void
 
   init(
-    _ place: TopicPartition, at start: ConsumeStart, leaderEpoch: LeaderEpoch?, bytesMax: Int, relay: any ReadRelay,
+    _ place: TopicPartition, at start: ConsumeStart, after history: ReadHistory, bytesMax: Int, relay: any ReadRelay,
     wake: @escaping () -> Void
   ) {
     self.place = place
     position = start
-    self.leaderEpoch = leaderEpoch
+    self.history = history
     self.bytesMax = bytesMax
     self.relay = relay
     self.wake = wake
@@ -60,6 +61,7 @@ final class RemoteSource: ConsumeSource {
     answers.append(answer)
     hasAnswered = true
     position = .offset(Offset(answer.nextOffset))
+    if answer.error == nil { history.follow(answer) }
     if answer.end || answer.error != nil { close() } else { wakeUp() }
   }
 

@@ -1900,7 +1900,7 @@ const ProtobufCMessageDescriptor newswire__v1__consume_request__descriptor =
   (ProtobufCMessageInit) newswire__v1__consume_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__consume_partition__field_descriptors[8] =
+static const ProtobufCFieldDescriptor newswire__v1__consume_partition__field_descriptors[9] =
 {
   {
     "topic",
@@ -1998,10 +1998,23 @@ static const ProtobufCFieldDescriptor newswire__v1__consume_partition__field_des
     0 | PROTOBUF_C_FIELD_FLAG_ONEOF,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "epochs",
+    9,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__V1__ConsumePartition, n_epochs),
+    offsetof(Newswire__V1__ConsumePartition, epochs),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__consume_partition__field_indices_by_name[] = {
   5,   /* field[5] = beginning */
   6,   /* field[6] = end */
+  8,   /* field[8] = epochs */
   7,   /* field[7] = leader_epoch */
   3,   /* field[3] = offset */
   2,   /* field[2] = partition */
@@ -2012,7 +2025,7 @@ static const unsigned newswire__v1__consume_partition__field_indices_by_name[] =
 static const ProtobufCIntRange newswire__v1__consume_partition__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor newswire__v1__consume_partition__descriptor =
 {
@@ -2022,14 +2035,14 @@ const ProtobufCMessageDescriptor newswire__v1__consume_partition__descriptor =
   "Newswire__V1__ConsumePartition",
   "newswire.v1",
   sizeof(Newswire__V1__ConsumePartition),
-  8,
+  9,
   newswire__v1__consume_partition__field_descriptors,
   newswire__v1__consume_partition__field_indices_by_name,
   1,  newswire__v1__consume_partition__number_ranges,
   (ProtobufCMessageInit) newswire__v1__consume_partition__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__consume_response__field_descriptors[13] =
+static const ProtobufCFieldDescriptor newswire__v1__consume_response__field_descriptors[14] =
 {
   {
     "topic",
@@ -2176,6 +2189,18 @@ static const ProtobufCFieldDescriptor newswire__v1__consume_response__field_desc
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
+    "epochs",
+    13,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__V1__ConsumeResponse, n_epochs),
+    offsetof(Newswire__V1__ConsumeResponse, epochs),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
     "batches",
     1000,
     PROTOBUF_C_LABEL_NONE,
@@ -2189,9 +2214,10 @@ static const ProtobufCFieldDescriptor newswire__v1__consume_response__field_desc
   },
 };
 static const unsigned newswire__v1__consume_response__field_indices_by_name[] = {
-  12,   /* field[12] = batches */
+  13,   /* field[13] = batches */
   8,   /* field[8] = caught_up */
   9,   /* field[9] = end */
+  12,   /* field[12] = epochs */
   10,   /* field[10] = error */
   3,   /* field[3] = high_watermark */
   5,   /* field[5] = last_stable_offset */
@@ -2206,8 +2232,8 @@ static const unsigned newswire__v1__consume_response__field_indices_by_name[] = 
 static const ProtobufCIntRange newswire__v1__consume_response__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 1000, 12 },
-  { 0, 13 }
+  { 1000, 13 },
+  { 0, 14 }
 };
 const ProtobufCMessageDescriptor newswire__v1__consume_response__descriptor =
 {
@@ -2217,7 +2243,7 @@ const ProtobufCMessageDescriptor newswire__v1__consume_response__descriptor =
   "Newswire__V1__ConsumeResponse",
   "newswire.v1",
   sizeof(Newswire__V1__ConsumeResponse),
-  13,
+  14,
   newswire__v1__consume_response__field_descriptors,
   newswire__v1__consume_response__field_indices_by_name,
   2,  newswire__v1__consume_response__number_ranges,
@@ -2353,7 +2379,7 @@ const ProtobufCMessageDescriptor newswire__v1__fetch_request__descriptor =
   (ProtobufCMessageInit) newswire__v1__fetch_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__fetch_partition__field_descriptors[6] =
+static const ProtobufCFieldDescriptor newswire__v1__fetch_partition__field_descriptors[7] =
 {
   {
     "topic",
@@ -2427,8 +2453,21 @@ static const ProtobufCFieldDescriptor newswire__v1__fetch_partition__field_descr
     0 | PROTOBUF_C_FIELD_FLAG_ONEOF,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "epochs",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__V1__FetchPartition, n_epochs),
+    offsetof(Newswire__V1__FetchPartition, epochs),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__fetch_partition__field_indices_by_name[] = {
+  6,   /* field[6] = epochs */
   5,   /* field[5] = leader_epoch */
   4,   /* field[4] = max_bytes */
   3,   /* field[3] = offset */
@@ -2439,7 +2478,7 @@ static const unsigned newswire__v1__fetch_partition__field_indices_by_name[] = {
 static const ProtobufCIntRange newswire__v1__fetch_partition__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor newswire__v1__fetch_partition__descriptor =
 {
@@ -2449,7 +2488,7 @@ const ProtobufCMessageDescriptor newswire__v1__fetch_partition__descriptor =
   "Newswire__V1__FetchPartition",
   "newswire.v1",
   sizeof(Newswire__V1__FetchPartition),
-  6,
+  7,
   newswire__v1__fetch_partition__field_descriptors,
   newswire__v1__fetch_partition__field_indices_by_name,
   1,  newswire__v1__fetch_partition__number_ranges,
@@ -2508,7 +2547,7 @@ const ProtobufCMessageDescriptor newswire__v1__fetch_response__descriptor =
   (ProtobufCMessageInit) newswire__v1__fetch_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__fetched_partition__field_descriptors[11] =
+static const ProtobufCFieldDescriptor newswire__v1__fetched_partition__field_descriptors[12] =
 {
   {
     "topic",
@@ -2642,9 +2681,22 @@ static const ProtobufCFieldDescriptor newswire__v1__fetched_partition__field_des
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "epochs",
+    12,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__V1__FetchedPartition, n_epochs),
+    offsetof(Newswire__V1__FetchedPartition, epochs),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__fetched_partition__field_indices_by_name[] = {
   9,   /* field[9] = batches_bytes */
+  11,   /* field[11] = epochs */
   10,   /* field[10] = error */
   3,   /* field[3] = high_watermark */
   5,   /* field[5] = last_stable_offset */
@@ -2659,7 +2711,7 @@ static const unsigned newswire__v1__fetched_partition__field_indices_by_name[] =
 static const ProtobufCIntRange newswire__v1__fetched_partition__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 11 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor newswire__v1__fetched_partition__descriptor =
 {
@@ -2669,7 +2721,7 @@ const ProtobufCMessageDescriptor newswire__v1__fetched_partition__descriptor =
   "Newswire__V1__FetchedPartition",
   "newswire.v1",
   sizeof(Newswire__V1__FetchedPartition),
-  11,
+  12,
   newswire__v1__fetched_partition__field_descriptors,
   newswire__v1__fetched_partition__field_indices_by_name,
   1,  newswire__v1__fetched_partition__number_ranges,

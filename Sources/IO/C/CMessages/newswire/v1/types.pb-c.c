@@ -187,6 +187,51 @@ void   newswire__v1__partition_reference__free_unpacked
   assert(message->base.descriptor == &newswire__v1__partition_reference__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   newswire__v1__epoch_start__init
+                     (Newswire__V1__EpochStart         *message)
+{
+  static const Newswire__V1__EpochStart init_value = NEWSWIRE__V1__EPOCH_START__INIT;
+  *message = init_value;
+}
+size_t newswire__v1__epoch_start__get_packed_size
+                     (const Newswire__V1__EpochStart *message)
+{
+  assert(message->base.descriptor == &newswire__v1__epoch_start__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t newswire__v1__epoch_start__pack
+                     (const Newswire__V1__EpochStart *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &newswire__v1__epoch_start__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t newswire__v1__epoch_start__pack_to_buffer
+                     (const Newswire__V1__EpochStart *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &newswire__v1__epoch_start__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Newswire__V1__EpochStart *
+       newswire__v1__epoch_start__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Newswire__V1__EpochStart *)
+     protobuf_c_message_unpack (&newswire__v1__epoch_start__descriptor,
+                                allocator, len, data);
+}
+void   newswire__v1__epoch_start__free_unpacked
+                     (Newswire__V1__EpochStart *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &newswire__v1__epoch_start__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   newswire__v1__topic_partitions__init
                      (Newswire__V1__TopicPartitions         *message)
 {
@@ -672,6 +717,57 @@ const ProtobufCMessageDescriptor newswire__v1__partition_reference__descriptor =
   newswire__v1__partition_reference__field_indices_by_name,
   1,  newswire__v1__partition_reference__number_ranges,
   (ProtobufCMessageInit) newswire__v1__partition_reference__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor newswire__v1__epoch_start__field_descriptors[2] =
+{
+  {
+    "leader_epoch",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__EpochStart, leader_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "start_offset",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__EpochStart, start_offset),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned newswire__v1__epoch_start__field_indices_by_name[] = {
+  0,   /* field[0] = leader_epoch */
+  1,   /* field[1] = start_offset */
+};
+static const ProtobufCIntRange newswire__v1__epoch_start__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor newswire__v1__epoch_start__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "newswire.v1.EpochStart",
+  "EpochStart",
+  "Newswire__V1__EpochStart",
+  "newswire.v1",
+  sizeof(Newswire__V1__EpochStart),
+  2,
+  newswire__v1__epoch_start__field_descriptors,
+  newswire__v1__epoch_start__field_indices_by_name,
+  1,  newswire__v1__epoch_start__number_ranges,
+  (ProtobufCMessageInit) newswire__v1__epoch_start__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor newswire__v1__topic_partitions__field_descriptors[3] =

@@ -200,6 +200,8 @@ struct  Newswire__V1__ConsumePartition
   ProtobufCMessage base;
   char *topic;
   ProtobufCBinaryData topic_id;
+  size_t n_epochs;
+  Newswire__V1__EpochStart **epochs;
   Newswire__V1__ConsumePartition__PartitionPresenceCase partition_presence_case;
   union {
     int32_t partition;
@@ -218,7 +220,7 @@ struct  Newswire__V1__ConsumePartition
 };
 #define NEWSWIRE__V1__CONSUME_PARTITION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__consume_partition__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, NEWSWIRE__V1__CONSUME_PARTITION__PARTITION_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__CONSUME_PARTITION__START__NOT_SET, {0}, NEWSWIRE__V1__CONSUME_PARTITION__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0,NULL, NEWSWIRE__V1__CONSUME_PARTITION__PARTITION_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__CONSUME_PARTITION__START__NOT_SET, {0}, NEWSWIRE__V1__CONSUME_PARTITION__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__ConsumeResponse
@@ -237,11 +239,13 @@ struct  Newswire__V1__ConsumeResponse
   Newswire__V1__ErrorDetail *error;
   size_t n_records;
   Newswire__V1__Record **records;
+  size_t n_epochs;
+  Newswire__V1__EpochStart **epochs;
   ProtobufCBinaryData batches;
 };
 #define NEWSWIRE__V1__CONSUME_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__consume_response__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, 0, 0, 0, 0, 0, NULL, 0,NULL, {0,NULL} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, 0, 0, 0, 0, 0, NULL, 0,NULL, 0,NULL, {0,NULL} }
 
 
 struct  Newswire__V1__FetchRequest
@@ -276,6 +280,8 @@ struct  Newswire__V1__FetchPartition
   int32_t partition;
   int64_t offset;
   int32_t max_bytes;
+  size_t n_epochs;
+  Newswire__V1__EpochStart **epochs;
   Newswire__V1__FetchPartition__LeaderEpochPresenceCase leader_epoch_presence_case;
   union {
     int32_t leader_epoch;
@@ -283,7 +289,7 @@ struct  Newswire__V1__FetchPartition
 };
 #define NEWSWIRE__V1__FETCH_PARTITION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__fetch_partition__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, NEWSWIRE__V1__FETCH_PARTITION__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, 0,NULL, NEWSWIRE__V1__FETCH_PARTITION__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__FetchResponse
@@ -313,10 +319,12 @@ struct  Newswire__V1__FetchedPartition
   Newswire__V1__Record **records;
   int32_t batches_bytes;
   Newswire__V1__ErrorDetail *error;
+  size_t n_epochs;
+  Newswire__V1__EpochStart **epochs;
 };
 #define NEWSWIRE__V1__FETCHED_PARTITION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__fetched_partition__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, 0, 0, 0, 0,NULL, 0, NULL }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, 0, 0, 0, 0,NULL, 0, NULL, 0,NULL }
 
 
 struct  Newswire__V1__ListOffsetsRequest

@@ -19,6 +19,7 @@ typedef struct Newswire__V1__Record Newswire__V1__Record;
 typedef struct Newswire__V1__Header Newswire__V1__Header;
 typedef struct Newswire__V1__TopicReference Newswire__V1__TopicReference;
 typedef struct Newswire__V1__PartitionReference Newswire__V1__PartitionReference;
+typedef struct Newswire__V1__EpochStart Newswire__V1__EpochStart;
 typedef struct Newswire__V1__TopicPartitions Newswire__V1__TopicPartitions;
 typedef struct Newswire__V1__ErrorDetail Newswire__V1__ErrorDetail;
 typedef struct Newswire__V1__ErrorDetail__MetadataEntry Newswire__V1__ErrorDetail__MetadataEntry;
@@ -118,6 +119,17 @@ struct  Newswire__V1__PartitionReference
 #define NEWSWIRE__V1__PARTITION_REFERENCE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__partition_reference__descriptor) \
     , (char *)protobuf_c_empty_string, {0,NULL}, 0 }
+
+
+struct  Newswire__V1__EpochStart
+{
+  ProtobufCMessage base;
+  int32_t leader_epoch;
+  int64_t start_offset;
+};
+#define NEWSWIRE__V1__EPOCH_START__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__epoch_start__descriptor) \
+    , 0, 0 }
 
 
 struct  Newswire__V1__TopicPartitions
@@ -283,6 +295,25 @@ Newswire__V1__PartitionReference *
 void   newswire__v1__partition_reference__free_unpacked
                      (Newswire__V1__PartitionReference *message,
                       ProtobufCAllocator *allocator);
+/* Newswire__V1__EpochStart methods */
+void   newswire__v1__epoch_start__init
+                     (Newswire__V1__EpochStart         *message);
+size_t newswire__v1__epoch_start__get_packed_size
+                     (const Newswire__V1__EpochStart   *message);
+size_t newswire__v1__epoch_start__pack
+                     (const Newswire__V1__EpochStart   *message,
+                      uint8_t             *out);
+size_t newswire__v1__epoch_start__pack_to_buffer
+                     (const Newswire__V1__EpochStart   *message,
+                      ProtobufCBuffer     *buffer);
+Newswire__V1__EpochStart *
+       newswire__v1__epoch_start__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   newswire__v1__epoch_start__free_unpacked
+                     (Newswire__V1__EpochStart *message,
+                      ProtobufCAllocator *allocator);
 /* Newswire__V1__TopicPartitions methods */
 void   newswire__v1__topic_partitions__init
                      (Newswire__V1__TopicPartitions         *message);
@@ -395,6 +426,9 @@ typedef void (*Newswire__V1__TopicReference_Closure)
 typedef void (*Newswire__V1__PartitionReference_Closure)
                  (const Newswire__V1__PartitionReference *message,
                   void *closure_data);
+typedef void (*Newswire__V1__EpochStart_Closure)
+                 (const Newswire__V1__EpochStart *message,
+                  void *closure_data);
 typedef void (*Newswire__V1__TopicPartitions_Closure)
                  (const Newswire__V1__TopicPartitions *message,
                   void *closure_data);
@@ -425,6 +459,7 @@ extern const ProtobufCMessageDescriptor newswire__v1__record__descriptor;
 extern const ProtobufCMessageDescriptor newswire__v1__header__descriptor;
 extern const ProtobufCMessageDescriptor newswire__v1__topic_reference__descriptor;
 extern const ProtobufCMessageDescriptor newswire__v1__partition_reference__descriptor;
+extern const ProtobufCMessageDescriptor newswire__v1__epoch_start__descriptor;
 extern const ProtobufCMessageDescriptor newswire__v1__topic_partitions__descriptor;
 extern const ProtobufCMessageDescriptor newswire__v1__error_detail__descriptor;
 extern const ProtobufCMessageDescriptor newswire__v1__error_detail__metadata_entry__descriptor;
