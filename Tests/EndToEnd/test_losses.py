@@ -74,7 +74,9 @@ def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
         for call in (fetch, consume):
             error = call(trio, name, number, offset=6, epochs=read.epochs).error
             assert (error.metadata["end_offset"], error.retriable) == ("1", False), error
-            assert call(trio, name, number, offset=1, epochs=read.epochs).records[0].value == b"older 0"
+            anew = call(trio, name, number, offset=1, epochs=read.epochs)
+            assert anew.records[0].value == b"older 0" and anew.epochs == read.epochs[:1]
+            assert not call(trio, name, number, offset=anew.next_offset, epochs=anew.epochs).HasField("error")
     with pytest.raises(grpc.RpcError, match="has lost the records that it had from offset 1 to 6"):
         list(stream)
     _, complaint = consumer.communicate(timeout=60)

@@ -104,7 +104,7 @@ struct FetchPlan {
   mutating func assign(_ starts: [Start]) {
     for start in starts {
       if entries[start.partition] != nil { unassign([start.partition]) }
-      entries[start.partition] = Entry(position: start.position, leaderEpoch: start.leaderEpoch)
+      entries[start.partition] = Entry(position: start.position, leaderEpoch: start.leaderEpoch, epochs: start.epochs)
     }
   }
 

@@ -14,7 +14,7 @@ public struct ReadBounds: Hashable, Sendable {
 /// What a reader knows about the records before its position. With it, a replica can tell whether an unclean election
 /// has replaced them.
 public struct ReadHistory: Hashable, Sendable {
-  /// How many of the latest epochs a reader is told. If its losses go back further, only their start is told too late.
+  /// How many of the latest epochs a reader is told. A loss that goes back further is reported from the first of them.
   public static let epochsMax = 4
 
   /// The leader epoch in which they were served. A replica that does not know it yet cannot judge.
@@ -26,6 +26,11 @@ public struct ReadHistory: Hashable, Sendable {
   public init(servedIn: LeaderEpoch? = nil, writtenIn: LeaderEpochHistory = LeaderEpochHistory()) {
     self.servedIn = servedIn
     self.writtenIn = writtenIn
+  }
+
+  /// The part of a replica's history that a reader at `offset` is told.
+  public func told(before offset: Offset) -> ReadHistory {
+    ReadHistory(servedIn: servedIn, writtenIn: writtenIn.before(offset, newest: Self.epochsMax))
   }
 }
 
@@ -110,7 +115,7 @@ extension Partition {
     guard epoch <= present else { return notLeader() ?? epochMismatch(epoch) }
     guard epoch < present else { return nil }
     // This log may have no records of the reader's epoch at all, but older ones that were never replicated.
-    let later = epochs.entries.first { $0.epoch > written ?? epoch }?.startOffset ?? log.logEndOffset
+    let later = epochs.entries.first { $0.epoch > (written ?? epoch) }?.startOffset ?? log.logEndOffset
     let end = min(later, epochs.firstDifference(from: read.writtenIn) ?? later)
     guard end < offset else { return nil }
     return notLeader()

@@ -75,13 +75,17 @@ public struct LeaderEpochHistory: Hashable, Sendable {
     entries.last { $0.startOffset <= offset }?.epoch
   }
 
-  /// The entries of the records before `offset`.
-  public func entries(before offset: Offset) -> ArraySlice<Entry> { entries.prefix { $0.startOffset < offset } }
+  /// The history of the records before `offset`, with no more than its `newest` entries.
+  public func before(_ offset: Offset, newest count: Int) -> Self {
+    var history = Self()
+    history.entries = Array(entries.prefix { $0.startOffset < offset }.suffix(count))
+    return history
+  }
 
   /// The first offset that was written in different epochs in the two histories, of those that both know.
   public func firstDifference(from other: Self) -> Offset? {
     func first(in one: Self, against other: Self) -> Offset? {
-      one.entries.first { other.epoch(at: $0.startOffset) ?? $0.epoch != $0.epoch }?.startOffset
+      one.entries.first { (other.epoch(at: $0.startOffset) ?? $0.epoch) != $0.epoch }?.startOffset
     }
     guard let own = first(in: self, against: other) else { return first(in: other, against: self) }
     return min(own, first(in: other, against: self) ?? own)

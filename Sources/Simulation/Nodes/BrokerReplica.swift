@@ -145,9 +145,8 @@ final class BrokerReplica {
       } else {
         world.cleaningChecker.served(place, from: offset, by: broker.id, in: bounds.leaderEpoch)
       }
-      let told = storage.log.epochs.entries(before: batches.last?.header.nextOffset ?? offset)
-      let epochs = LeaderEpochHistory(entries: told.suffix(ReadHistory.epochsMax)) ?? LeaderEpochHistory()
-      return .success((batches, bounds, ReadHistory(servedIn: bounds.leaderEpoch, writtenIn: epochs)))
+      let history = ReadHistory(servedIn: bounds.leaderEpoch, writtenIn: storage.log.epochs)
+      return .success((batches, bounds, history.told(before: batches.last?.header.nextOffset ?? offset)))
     } catch { return .failure(error) }
   }
 

@@ -1,5 +1,6 @@
 internal import Messages
 internal import Model
+internal import RecordBatch
 internal import Runtime
 internal import Transport
 
@@ -54,10 +55,11 @@ extension ProduceSender {
       acknowledged[run.slot]?.isLast = false
       return
     }
-    // The leader may have forgotten the epoch of duplicates that it has deleted.
     var end = AcknowledgedEnd(
-      topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch,
-      epochStart: offset >= answer.logStartOffset ? offset : nil)
+      topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
+    // The epoch is that of the last batch: an earlier leader may have written the others. Of deleted ones, it is a guess.
+    let lastBatchStart = end.offset - Int64(run.batches[run.batches.count - 1].writer.recordsCount)
+    if lastBatchStart >= answer.logStartOffset { end.epochStart = lastBatchStart }
     if let known = acknowledged[run.slot], known.topicID == topicID {
       guard known.offset < end.offset else { return }
       if known.leaderEpoch == end.leaderEpoch { end.epochStart = known.epochStart ?? end.epochStart }

@@ -180,15 +180,15 @@ extension NewswireV1 {
   public struct ProducedPartition: Message {
     /// The partition.
     public var partition: Int32 = 0
-    /// The offset of the first record; the others follow consecutively. -1 if the batches were written by several
-    /// attempts, as their offsets are then not consecutive. Also -1 for duplicates if the first of them are no longer
-    /// among the producer's last five batches.
+    /// The offset of the first record; the others follow consecutively. -1 if several attempts wrote the batches, with
+    /// other records between them. Also -1 for duplicates if the first of them are no longer among the producer's last
+    /// five batches.
     public var baseOffset: Int64 = 0
     /// The number of records.
     public var recordCount: Int32 = 0
     /// The indexes in the request's `records`, from 0, of this partition's records, ordered by offset. Empty: all.
     public var recordIndexes: [Int32] = []
-    /// The leader epoch under which they were written.
+    /// The leader epoch under which the last of them was written.
     public var leaderEpoch: Int32 = 0
     /// The greatest timestamp among them, as stored in the log.
     public var timestampMs: Int64 = 0

@@ -168,7 +168,8 @@ extension NewswireV1 {
     public var partition: Int32 = 0
     /// The **next** offset to read: that of the last processed record, plus 1.
     public var offset: Int64 = 0
-    /// The leader epoch of the last processed record.
+    /// The `leader_epoch` of the response with the last processed record. Leave it out if that is not known: the next
+    /// member names it in ConsumePartition, and an older one would make it take records for lost and go back.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil

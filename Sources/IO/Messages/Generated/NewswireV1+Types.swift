@@ -143,10 +143,11 @@ extension NewswireV1 {
   /// Where the records of one leader epoch begin. A list of them, oldest first, tells in which epochs the records before a
   /// position were written: each goes on until the next one begins. A reader keeps the list that it was given last, and
   /// names it with the offset at which it reads on. If an unclean election has replaced any of those records, the partition
-  /// fails for good with FENCED_LEADER_EPOCH. The metadata `end_offset` then tells from where on they are lost.
+  /// fails for good with FENCED_LEADER_EPOCH. The metadata `end_offset` then tells from where on they are lost. The list
+  /// belongs to one topic, not to a later one with the same name: name the `topic_id` with it.
   ///
   /// A producer checks its acknowledged records likewise: with a Consume call with `until_end`, from the offset after the
-  /// last of them, that names the `leader_epoch` and `base_offset` of the acknowledgement.
+  /// last of them, that names that record's offset with the `leader_epoch` of its acknowledgement.
   public struct EpochStart: Message {
     /// The leader epoch.
     public var leaderEpoch: Int32 = 0

@@ -246,7 +246,7 @@ final class FetchOperation: CursorOwner {
       return
     }
     guard sizes[index] == 0 || sizes[index] + size <= cursor.readOptions.bytesMax else { return isWaitOver = true }
-    if answer.nextOffset != offsets[index] { answers[index].epochs = cursor.history.epochs() }
+    if answer.nextOffset != offsets[index] { answers[index].epochs = cursor.history.epochStarts }
     answers[index].nextOffset = answer.nextOffset
     if size > 0 {
       bytes += size

@@ -79,7 +79,7 @@ final class PartitionReader {
   private var wasDisplaced = false
   /// The replica's epochs when the last read began; at first, when the reader was opened.
   private var history: ReadHistory
-  /// The epoch of the record before `position`, as far as the caller knows.
+  /// The last of the epochs that the caller has. After it has gone back, that can be one of records beyond `position`.
   private var toldEpoch: LeaderEpoch?
   /// What the caller has last been told. Both can change without any record for it.
   private var told: (position: Offset, isCaughtUp: Bool)?
@@ -106,13 +106,13 @@ final class PartitionReader {
     self.wake = wake
     topicID = partition.place.topic.bytes
     history = partition.readHistory
-    toldEpoch = known.writtenIn.epoch(at: position - 1)
+    toldEpoch = known.writtenIn.latest
   }
 
   /// Finds the start position. `previousEnd` is the end that an earlier reader of the same call had. A search by time
   /// is left out if `givenUp` is set before its turn.
   static func open(
-    _ partition: LocalPartition, at start: ConsumeStart, after history: ReadHistory, previousEnd: Offset?,
+    _ partition: LocalPartition, at start: ConsumeStart, after known: ReadHistory, previousEnd: Offset?,
     _ readOptions: ReadOptions, unless givenUp: Latch?, wake: @escaping () -> Void,
     completion: @escaping (Result<PartitionReader, Refusal>) -> Void
   ) {
@@ -126,14 +126,14 @@ final class PartitionReader {
         // A follower will catch up, but what a leader lacks has been lost in an unclean election.
         if partition.state.leaderEpoch != nil { end = min(end, bounds.limit) }
         return PartitionReader(
-          partition, from: position, after: history, until: readOptions.untilEnd ? end : nil, readOptions, wake: wake)
+          partition, from: position, after: known, until: readOptions.untilEnd ? end : nil, readOptions, wake: wake)
       }
       switch start {
       case .beginning: completion(.success(make(bounds.logStartOffset)))
       case .end: completion(.success(make(bounds.limit)))
       case .offset(let offset):
         // Check the epoch first: a caller that read in another epoch may know of more offsets than this replica.
-        if let refusal = partition.state.divergence(from: history, before: offset, in: log.epochs) { throw refusal }
+        if let refusal = partition.state.divergence(from: known, before: offset, in: log.epochs) { throw refusal }
         partition.bounds(from: offset, mayFollow: readOptions.mayFollow) { completion($0.map { _ in make(offset) }) }
       case .timestamp(let time):
         // A follower may not have written all that is acknowledged, and only what it has is searched.
@@ -327,7 +327,7 @@ final class PartitionReader {
 
   private func epochsToTell() -> [NewswireV1.EpochStart] {
     let epoch = history.writtenIn.epoch(at: position - 1)
-    return exchange(&toldEpoch, with: epoch) == epoch ? [] : history.epochs(before: position)
+    return exchange(&toldEpoch, with: epoch) == epoch ? [] : history.told(before: position).epochStarts
   }
 }
 

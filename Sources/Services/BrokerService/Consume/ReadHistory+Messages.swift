@@ -23,9 +23,9 @@ extension ReadHistory {
     if !answer.epochs.isEmpty { writtenIn = LeaderEpochHistory(answer.epochs) ?? LeaderEpochHistory() }
   }
 
-  /// The epochs that a reader at `offset` is told, and names when it reads on.
-  func epochs(before offset: Offset = Offset(.max)) -> [NewswireV1.EpochStart] {
-    writtenIn.entries(before: offset).suffix(Self.epochsMax).map {
+  /// `writtenIn`, as the `epochs` of a message.
+  var epochStarts: [NewswireV1.EpochStart] {
+    writtenIn.entries.map {
       NewswireV1.EpochStart(leaderEpoch: $0.epoch.rawValue, startOffset: $0.startOffset.rawValue)
     }
   }

@@ -128,7 +128,7 @@ extension RemoteSource {
       }
     return NewswireV1.ConsumePartition(
       topicID: place.topic.bytes, partition: place.partition.rawValue, start: start,
-      leaderEpoch: history.servedIn?.rawValue, epochs: history.epochs())
+      leaderEpoch: history.servedIn?.rawValue, epochs: history.epochStarts)
   }
 }
 

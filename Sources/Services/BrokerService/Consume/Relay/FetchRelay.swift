@@ -128,7 +128,7 @@ extension RemoteSource {
   fileprivate var wanted: NewswireV1.FetchPartition {
     NewswireV1.FetchPartition(
       topicID: place.topic.bytes, partition: place.partition.rawValue, offset: offset, maxBytes: Int32(bytesMax),
-      epochs: history.epochs())
+      epochs: history.epochStarts)
   }
 }
 
