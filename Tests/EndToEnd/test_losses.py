@@ -6,7 +6,7 @@ import pytest
 from Harness.admin import active, again, command, partition
 from Harness.cluster import Cluster, suspend, until
 from Harness.records import consume_again, produce_lines
-from Harness.stubs import broker, types
+from Harness.stubs import broker, groups, types
 
 pytestmark = pytest.mark.timed
 
@@ -81,8 +81,22 @@ def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
         list(stream)
     _, complaint = consumer.communicate(timeout=60)
     assert consumer.returncode == 1 and b"has others from offset 1 on" in complaint, complaint
+    assert command(trio, *member, "--until-end").splitlines() == older
     _, complaint = producer.communicate(b"later\n", timeout=60)
     assert producer.returncode == 1 and b"has lost records that were acknowledged" in complaint, complaint
+
+
+def commit(cluster, topic, **position):
+    request = groups.CommitOffsetsRequest(group=topic, offsets=[groups.OffsetToCommit(topic=topic, **position)])
+    return again(cluster.groups().CommitOffsets, request).offsets[0]
+
+
+def test_a_group_keeps_the_epoch_of_the_record_before_its_offset(cluster, name):
+    cluster.create_topic(name)
+    epochs = [types.EpochStart(leader_epoch=epoch, start_offset=start) for epoch, start in [(1, 0), (3, 4), (4, 7)]]
+    for offset, kept in [(0, []), (4, epochs[:1]), (7, epochs[1:2]), (8, epochs[2:])]:
+        assert not commit(cluster, name, offset=offset, epochs=epochs).HasField("error")
+        assert again(cluster.groups().FetchOffsets, groups.FetchOffsetsRequest(group=name)).offsets[0].epochs == kept
 
 
 @pytest.mark.parametrize("epochs", [[(1, 5), (0, 7)], [(0, 5), (1, 5)], [(-1, 0)], [(0, -1)], [(n, n) for n in range(5)]])
@@ -90,5 +104,6 @@ def test_epochs_that_no_log_can_have_are_refused(cluster, name, epochs):
     cluster.create_topic(name)
     named = [types.EpochStart(leader_epoch=epoch, start_offset=start) for epoch, start in epochs]
     assert fetch(cluster, name, 1, epochs=named).error.metadata["field"] == "partitions.epochs"
+    assert commit(cluster, name, epochs=named).error.metadata["field"] == "epochs"
     with pytest.raises(grpc.RpcError, match="epochs must be"):
         list(cluster.broker().Consume(broker.ConsumeRequest(partitions=[{"topic": name, "epochs": named}]), timeout=20))

@@ -78,6 +78,7 @@ final class ConsumeSession {
     }
     self.progress.merge(progress) { $1 }
     for start in starts {
+      progress[start.partition]?.noteEpochs(start.epochs)
       let topic = start.partition.topic
       if let id = link.cache.topics[topic]?.id { topicIDs[topic] = id }
     }
@@ -288,6 +289,7 @@ final class ConsumeSession {
     plan.received(
       partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith,
       epochs: answer.epochs, isEnd: answer.end)
+    if !answer.epochs.isEmpty { progress[partition]?.noteEpochs(answer.epochs) }
     if known == nil { noteStart(of: partition, answer, on: stream) }
     if !stream.unanswered.isEmpty, stream.unanswered.remove(partition) != nil {
       progress[partition]?.noteAnswer(in: answer.leaderEpoch)

@@ -1,3 +1,4 @@
+internal import Messages
 internal import Synchronization
 
 /// How far a partition has been processed, shared between its reader and the code that commits.
@@ -16,6 +17,7 @@ final class PartitionProgress: Sendable {
   private let epochChange = Mutex(())
   private let deliveredEpoch = Atomic<Int32>(-1)
   private let cuts = Mutex<[Cut]>([])
+  private let epochs = Mutex<[NewswireV1.EpochStart]>([])
   private let revoked = Atomic<Bool>(false)
   private let announced = Atomic<Bool>(false)
   /// The topic's ID if a group assigned the partition, to detect a new topic with the same name.
@@ -37,6 +39,12 @@ final class PartitionProgress: Sendable {
       epoch.store(leaderEpoch, ordering: .relaxed)
     }
   }
+
+  /// Notes in which epochs the records were written that have been received.
+  func noteEpochs(_ latest: [NewswireV1.EpochStart]) { epochs.withLock { $0 = latest } }
+
+  /// The epoch in which the record before `offset` was written, if that is still known.
+  func epoch(before offset: Int64) -> NewswireV1.EpochStart? { epochs.withLock { $0.last { $0.startOffset < offset } } }
 
   /// Notes that the records received so far count only up to `end`.
   func noteCut(at end: Int64) { cuts.withLock { $0.append(Cut(end: end)) } }

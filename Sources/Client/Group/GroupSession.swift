@@ -11,6 +11,8 @@ final class GroupSession {
   struct Offset: Hashable {
     var next: Int64
     var leaderEpoch: Int32?
+    /// The epoch in which the record before `next` was written.
+    var writtenIn: NewswireV1.EpochStart?
     /// The ID of the topic that was read; empty for whichever topic currently has the name.
     var topicID: [UInt8] = []
     /// The cuts of the log that this offset takes into account, by their ends.
@@ -21,9 +23,12 @@ final class GroupSession {
     func adjusted(to token: PartitionProgress) -> Offset {
       // A bare number may be that of a lost record which the reader still had.
       guard let leaderEpoch else { return Offset(next: next, topicID: token.topicID, cutEnds: token.passedCutEnds) }
-      var offset = Offset(next: next, leaderEpoch: leaderEpoch, topicID: token.topicID, cutEnds: token.cutEnds)
-      if let end = token.end(of: leaderEpoch), end < next { (offset.next, offset.leaderEpoch) = (end, nil) }
-      return offset
+      if let end = token.end(of: leaderEpoch), end < next {
+        return Offset(next: end, topicID: token.topicID, cutEnds: token.cutEnds)
+      }
+      return Offset(
+        next: next, leaderEpoch: leaderEpoch, writtenIn: token.epoch(before: next), topicID: token.topicID,
+        cutEnds: token.cutEnds)
     }
   }
 
@@ -340,10 +345,14 @@ final class GroupSession {
 
   /// Starts at a committed offset, and asks whether the records before it have been lost since they were read.
   private func start(of partition: TopicPartition, at committed: Offset) -> FetchPlan.Start {
+    var start = FetchPlan.Start(partition: partition, position: .offset(committed.next))
     // Any client may have committed the epoch. A broker would wait for one that has not begun.
-    let present = link.cache.state(of: partition)?.leaderEpoch ?? -1
-    let epoch = committed.leaderEpoch.flatMap { $0 >= 0 && $0 <= present ? $0 : nil }
-    return FetchPlan.Start(partition: partition, position: .offset(committed.next), leaderEpoch: epoch)
+    if let epoch = committed.leaderEpoch ?? committed.writtenIn?.leaderEpoch, epoch >= 0,
+      epoch <= link.cache.state(of: partition)?.leaderEpoch ?? -1
+    {
+      (start.leaderEpoch, start.epochs) = (epoch, committed.writtenIn.map { [$0] } ?? [])
+    }
+    return start
   }
 
   /// True if the partition was created after the member joined, so that all its records are later ones.

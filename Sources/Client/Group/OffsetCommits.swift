@@ -129,7 +129,7 @@ final class OffsetCommits {
       offsets: sent.map { partition, offset in
         .init(
           topic: partition.topic, topicID: offset.topicID, partition: partition.partition, offset: offset.next,
-          leaderEpoch: offset.leaderEpoch)
+          leaderEpoch: offset.leaderEpoch, epochs: offset.writtenIn.map { [$0] } ?? [])
       }, number: commit.number)
     let me = LoopBound(self, on: session.loop)
     session.coordinator.unary(
@@ -230,7 +230,8 @@ extension OffsetCommits.Fetched {
     for offset in answer.offsets {
       let partition = TopicPartition(offset.topic, offset.partition)
       if let next = offset.offset {
-        offsets[partition] = GroupSession.Offset(next: next, leaderEpoch: offset.leaderEpoch)
+        offsets[partition] = GroupSession.Offset(
+          next: next, leaderEpoch: offset.leaderEpoch, writtenIn: offset.epochs.last)
       }
       guard let error = offset.error.map({ NewswireError($0) }) else { continue }
       guard error.reason == .unknownTopic || error.reason == .partitionOutOfRange else { return error }

@@ -184,16 +184,22 @@ public struct CommitOffsets: Hashable, Sendable {
     public var place: TopicPartition
     /// The next offset to read.
     public var offset: Offset
-    /// The leader epoch of the last processed record.
+    /// The leader epoch in which the last processed record was served, if known.
     public var leaderEpoch: LeaderEpoch?
+    /// The one in which it was written, if known.
+    public var writtenIn: EpochStart?
     /// Arbitrary text to store with the offset.
     public var metadata: String
 
     /// Creates a commit.
-    public init(place: TopicPartition, offset: Offset, leaderEpoch: LeaderEpoch? = nil, metadata: String = "") {
+    public init(
+      place: TopicPartition, offset: Offset, leaderEpoch: LeaderEpoch? = nil, writtenIn: EpochStart? = nil,
+      metadata: String = ""
+    ) {
       self.place = place
       self.offset = offset
       self.leaderEpoch = leaderEpoch
+      self.writtenIn = writtenIn
       self.metadata = metadata
     }
   }

@@ -14,9 +14,6 @@ public struct ReadBounds: Hashable, Sendable {
 /// What a reader knows about the records before its position. With it, a replica can tell whether an unclean election
 /// has replaced them.
 public struct ReadHistory: Hashable, Sendable {
-  /// How many of the latest epochs a reader is told. A loss that goes back further is reported from the first of them.
-  public static let epochsMax = 4
-
   /// The leader epoch in which they were served. A replica that does not know it yet cannot judge.
   public var servedIn: LeaderEpoch?
   /// The leader epochs in which they were written, or the latest of those, or none.
@@ -30,7 +27,7 @@ public struct ReadHistory: Hashable, Sendable {
 
   /// The part of a replica's history that a reader at `offset` is told.
   public func told(before offset: Offset) -> ReadHistory {
-    ReadHistory(servedIn: servedIn, writtenIn: writtenIn.before(offset, newest: Self.epochsMax))
+    ReadHistory(servedIn: servedIn, writtenIn: writtenIn.before(offset, newest: EpochStart.toldMax))
   }
 }
 

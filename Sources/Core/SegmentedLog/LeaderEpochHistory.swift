@@ -5,28 +5,14 @@ internal import RecordBatch
 ///
 /// Both epochs and offsets are strictly increasing. A batch belongs to the last entry at or before its offset.
 public struct LeaderEpochHistory: Hashable, Sendable {
-  /// A leader epoch and the offset of its first record.
-  public struct Entry: Hashable, Sendable {
-    /// The epoch.
-    public let epoch: LeaderEpoch
-    /// The offset of the first record written in it.
-    public let startOffset: Offset
-
-    /// Creates an entry.
-    public init(epoch: LeaderEpoch, startOffset: Offset) {
-      self.epoch = epoch
-      self.startOffset = startOffset
-    }
-  }
-
   /// All entries, oldest first.
-  public private(set) var entries: [Entry]
+  public private(set) var entries: [EpochStart]
 
   /// Creates the history of an empty log.
   public init() { entries = [] }
 
   /// Creates a history from these entries; nil if they are not strictly increasing.
-  public init?(entries: [Entry]) {
+  public init?(entries: [EpochStart]) {
     for (earlier, later) in zip(entries, entries.dropFirst()) {
       guard earlier.epoch < later.epoch, earlier.startOffset < later.startOffset else { return nil }
     }
@@ -39,11 +25,11 @@ public struct LeaderEpochHistory: Hashable, Sendable {
   /// Records that `offset` was written in `epoch`, which must not be older than the newest epoch.
   public mutating func append(_ epoch: LeaderEpoch, at offset: Offset) {
     guard let last = entries.last else {
-      entries.append(Entry(epoch: epoch, startOffset: offset))
+      entries.append(EpochStart(epoch: epoch, startOffset: offset))
       return
     }
     precondition(epoch >= last.epoch, "a batch of leader epoch \(epoch) after one of \(last.epoch)")
-    if epoch > last.epoch { entries.append(Entry(epoch: epoch, startOffset: offset)) }
+    if epoch > last.epoch { entries.append(EpochStart(epoch: epoch, startOffset: offset)) }
   }
 
   /// Makes room for the first entry. Allocated amid a write's short-lived objects, it would keep their slab from being freed.
@@ -103,10 +89,10 @@ extension LeaderEpochHistory {
   }
 
   init(from reader: inout BodyReader) throws(LogFailure) {
-    var entries: [Entry] = []
+    var entries: [EpochStart] = []
     for _ in 0..<(try reader.count(bytesEach: 12)) {
       let epoch = LeaderEpoch(try reader.number(Int32.self))
-      entries.append(Entry(epoch: epoch, startOffset: Offset(try reader.number(Int64.self))))
+      entries.append(EpochStart(epoch: epoch, startOffset: Offset(try reader.number(Int64.self))))
     }
     guard let history = Self(entries: entries) else { throw reader.fault("its epochs do not grow") }
     self = history

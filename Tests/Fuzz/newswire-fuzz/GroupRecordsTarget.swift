@@ -92,7 +92,9 @@ func groupRecordSeeds() throws -> [[UInt8]] {
         epoch: MemberEpoch(2), previousEpoch: MemberEpoch(1), assigned: [], pendingRevocation: [place], isAway: false)),
     .offsetCommitted(
       group, place,
-      CommittedOffset(offset: Offset(5), leaderEpoch: LeaderEpoch(1), metadata: "m", committedAt: Timestamp(7))),
+      CommittedOffset(
+        offset: Offset(5), leaderEpoch: LeaderEpoch(1), writtenIn: EpochStart(epoch: .zero, startOffset: Offset(2)),
+        metadata: "m", committedAt: Timestamp(7))),
     .groupChanged(other, GroupMetadata(epoch: GroupEpoch(9), assignor: .range, emptySince: Timestamp(1))),
     .offsetCommitted(other, place, CommittedOffset(offset: .zero, committedAt: Timestamp(1))),
     .assignmentRemoved(group, one), .targetRemoved(group, one), .memberRemoved(group, one),

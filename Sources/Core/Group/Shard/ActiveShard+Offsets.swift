@@ -17,7 +17,8 @@ extension ActiveShard {
         }
         guard isInTime(commit.place, request) else { return nil }
         let offset = CommittedOffset(
-          offset: commit.offset, leaderEpoch: commit.leaderEpoch, metadata: commit.metadata, committedAt: time)
+          offset: commit.offset, leaderEpoch: commit.leaderEpoch, writtenIn: commit.writtenIn,
+          metadata: commit.metadata, committedAt: time)
         emit(.offsetCommitted(request.group, commit.place, offset))
         return nil
       } catch {

@@ -50,17 +50,23 @@ public struct GroupMetadata: Hashable, Sendable {
 public struct CommittedOffset: Hashable, Sendable {
   /// The next offset to read.
   public var offset: Offset
-  /// The leader epoch of the last processed record, if known.
+  /// The leader epoch in which the last processed record was served, if known.
   public var leaderEpoch: LeaderEpoch?
+  /// The one in which it was written, if known.
+  public var writtenIn: EpochStart?
   /// Arbitrary text stored by the committer.
   public var metadata: String
   /// When it was committed.
   public var committedAt: Timestamp
 
   /// Creates a committed offset.
-  public init(offset: Offset, leaderEpoch: LeaderEpoch? = nil, metadata: String = "", committedAt: Timestamp) {
+  public init(
+    offset: Offset, leaderEpoch: LeaderEpoch? = nil, writtenIn: EpochStart? = nil, metadata: String = "",
+    committedAt: Timestamp
+  ) {
     self.offset = offset
     self.leaderEpoch = leaderEpoch
+    self.writtenIn = writtenIn
     self.metadata = metadata
     self.committedAt = committedAt
   }

@@ -227,7 +227,7 @@ extension NewswireInternalV1 {
   public struct OffsetCommitValue: Message {
     /// The next offset to read.
     public var offset: Int64 = 0
-    /// The leader epoch of the last processed record.
+    /// The leader epoch in which the last processed record was served.
     ///
     /// Nil if it is not there.
     public var leaderEpoch: Int32? = nil
@@ -235,6 +235,8 @@ extension NewswireInternalV1 {
     public var metadata: String = ""
     /// When it was committed, in milliseconds since 1970.
     public var commitTimestampMs: Int64 = 0
+    /// The leader epoch in which that record was written, if known.
+    public var writtenIn: NewswireV1.EpochStart? = nil
 
     /// The message with every field at its default.
     public init() {}
@@ -244,12 +246,14 @@ extension NewswireInternalV1 {
       offset: Int64 = 0,
       leaderEpoch: Int32? = nil,
       metadata: String = "",
-      commitTimestampMs: Int64 = 0
+      commitTimestampMs: Int64 = 0,
+      writtenIn: NewswireV1.EpochStart? = nil
     ) {
       self.offset = offset
       self.leaderEpoch = leaderEpoch
       self.metadata = metadata
       self.commitTimestampMs = commitTimestampMs
+      self.writtenIn = writtenIn
     }
   }
 
@@ -516,6 +520,7 @@ extension NewswireInternalV1.OffsetCommitValue: WireMessage {
     self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 2 ? .some(wire.pointee.leader_epoch) : nil
     CValue.assign(&self.metadata, wire.pointee.metadata)
     self.commitTimestampMs = wire.pointee.commit_timestamp_ms
+    self.writtenIn = wire.pointee.written_in.map { .init(wire: $0) }
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__OffsetCommitValue>, in arena: Arena) {
@@ -527,6 +532,7 @@ extension NewswireInternalV1.OffsetCommitValue: WireMessage {
     }
     wire.pointee.metadata = arena.string(self.metadata)
     wire.pointee.commit_timestamp_ms = self.commitTimestampMs
+    if let message = self.writtenIn { wire.pointee.written_in = arena.message(message) }
   }
 }
 

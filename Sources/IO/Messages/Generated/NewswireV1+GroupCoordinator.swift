@@ -175,6 +175,8 @@ extension NewswireV1 {
     public var leaderEpoch: Int32? = nil
     /// Any text of up to 4,096 bytes, returned with the offset.
     public var metadata: String = ""
+    /// The `epochs` that were received last, if any. That of the last processed record is returned with the offset.
+    public var epochs: [NewswireV1.EpochStart] = []
 
     /// The message with every field at its default.
     public init() {}
@@ -186,7 +188,8 @@ extension NewswireV1 {
       partition: Int32 = 0,
       offset: Int64 = 0,
       leaderEpoch: Int32? = nil,
-      metadata: String = ""
+      metadata: String = "",
+      epochs: [NewswireV1.EpochStart] = []
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -194,6 +197,7 @@ extension NewswireV1 {
       self.offset = offset
       self.leaderEpoch = leaderEpoch
       self.metadata = metadata
+      self.epochs = epochs
     }
   }
 
@@ -308,6 +312,8 @@ extension NewswireV1 {
     public var commitTimestampMs: Int64 = 0
     /// Set if the lookup failed.
     public var error: NewswireV1.ErrorDetail? = nil
+    /// To be named in ConsumePartition, with `leader_epoch`.
+    public var epochs: [NewswireV1.EpochStart] = []
 
     /// The message with every field at its default.
     public init() {}
@@ -321,7 +327,8 @@ extension NewswireV1 {
       leaderEpoch: Int32? = nil,
       metadata: String = "",
       commitTimestampMs: Int64 = 0,
-      error: NewswireV1.ErrorDetail? = nil
+      error: NewswireV1.ErrorDetail? = nil,
+      epochs: [NewswireV1.EpochStart] = []
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -331,6 +338,7 @@ extension NewswireV1 {
       self.metadata = metadata
       self.commitTimestampMs = commitTimestampMs
       self.error = error
+      self.epochs = epochs
     }
   }
 
@@ -996,6 +1004,7 @@ extension NewswireV1.OffsetToCommit: WireMessage {
     self.offset = wire.pointee.offset
     self.leaderEpoch = wire.pointee.leader_epoch_presence_case.rawValue == 5 ? .some(wire.pointee.leader_epoch) : nil
     CValue.assign(&self.metadata, wire.pointee.metadata)
+    CValue.assign(&self.epochs, wire.pointee.epochs, wire.pointee.n_epochs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__OffsetToCommit>, in arena: Arena) {
@@ -1009,6 +1018,7 @@ extension NewswireV1.OffsetToCommit: WireMessage {
       wire.pointee.leader_epoch = value
     }
     wire.pointee.metadata = arena.string(self.metadata)
+    (wire.pointee.n_epochs, wire.pointee.epochs) = arena.messages(self.epochs)
   }
 }
 
@@ -1138,6 +1148,7 @@ extension NewswireV1.CommittedOffset: WireMessage {
     CValue.assign(&self.metadata, wire.pointee.metadata)
     self.commitTimestampMs = wire.pointee.commit_timestamp_ms
     self.error = wire.pointee.error.map { .init(wire: $0) }
+    CValue.assign(&self.epochs, wire.pointee.epochs, wire.pointee.n_epochs)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__CommittedOffset>, in arena: Arena) {
@@ -1156,6 +1167,7 @@ extension NewswireV1.CommittedOffset: WireMessage {
     wire.pointee.metadata = arena.string(self.metadata)
     wire.pointee.commit_timestamp_ms = self.commitTimestampMs
     if let message = self.error { wire.pointee.error = arena.message(message) }
+    (wire.pointee.n_epochs, wire.pointee.epochs) = arena.messages(self.epochs)
   }
 }
 

@@ -142,7 +142,7 @@ extension NewswireV1 {
 
   /// Where the records of one leader epoch begin. A list of them, oldest first, tells in which epochs the records before a
   /// position were written: each goes on until the next one begins. A reader keeps the list that it was given last, and
-  /// names it with the offset at which it reads on. If an unclean election has replaced any of those records, the partition
+  /// names it when it reads on or commits an offset. If an unclean election has replaced any of those records, the partition
   /// fails for good with FENCED_LEADER_EPOCH. The metadata `end_offset` then tells from where on they are lost. The list
   /// belongs to one topic, not to a later one with the same name: name the `topic_id` with it.
   ///

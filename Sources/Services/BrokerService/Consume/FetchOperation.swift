@@ -21,7 +21,7 @@ final class FetchOperation: CursorOwner {
   /// How long partitions wait for those before them to read first.
   private static let turnsPatience = Duration.milliseconds(200)
   /// The size of a partition's numeric answer fields, and of its epochs.
-  private static let partitionBytesMax = 90 + ReadHistory.epochsMax * 18
+  private static let partitionBytesMax = 90 + EpochStart.toldMax * 18
 
   private let call: UnaryCall<NewswireV1.FetchResponse>
   private let calls: BrokerCalls

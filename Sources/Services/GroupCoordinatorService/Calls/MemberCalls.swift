@@ -85,7 +85,8 @@ extension GroupCalls {
         topic: topicName(entry.place.topic), topicID: entry.place.topic.bytes,
         partition: entry.place.partition.rawValue, offset: entry.committed?.offset.rawValue,
         leaderEpoch: entry.committed?.leaderEpoch?.rawValue, metadata: entry.committed?.metadata ?? "",
-        commitTimestampMs: entry.committed?.committedAt.rawValue ?? 0)
+        commitTimestampMs: entry.committed?.committedAt.rawValue ?? 0,
+        epochs: entry.committed?.writtenIn.map { [$0.message] } ?? [])
     }
     let refused = unknown.map {
       API.CommittedOffset(topic: $0.topic, topicID: $0.topicID, partition: $0.partition, error: $0.error)
@@ -99,9 +100,10 @@ extension GroupCalls {
     guard entry.offset >= 0 else {
       throw Refusal(.invalidRequest, "the offset \(entry.offset) is negative", field: "offset")
     }
+    let epochs = try EpochStart.list(entry.epochs, field: "epochs")
     return CommitOffsets.Commit(
       place: place, offset: Offset(entry.offset), leaderEpoch: entry.leaderEpoch.map { LeaderEpoch($0) },
-      metadata: entry.metadata)
+      writtenIn: epochs.last { $0.startOffset.rawValue < entry.offset }, metadata: entry.metadata)
   }
 
   private func committer(_ id: String, _ epoch: Int32) throws(Refusal) -> CommitOffsets.Committer? {

@@ -2,6 +2,7 @@ internal import Bytes
 internal import Group
 internal import Messages
 internal import Model
+internal import Node
 
 /// Encodes group records as keys and values of `__consumer_offsets`. Both consist of `type u16, version u16`
 /// (big-endian) and a protobuf message. A removal has no value.
@@ -67,7 +68,7 @@ enum GroupRecordCodec {
     case .offsetCommitted(_, _, let offset):
       Wire.OffsetCommitValue(
         offset: offset.offset.rawValue, leaderEpoch: offset.leaderEpoch?.rawValue, metadata: offset.metadata,
-        commitTimestampMs: offset.committedAt.rawValue)
+        commitTimestampMs: offset.committedAt.rawValue, writtenIn: offset.writtenIn?.message)
     case .groupRemoved, .memberRemoved, .targetRemoved, .assignmentRemoved, .offsetRemoved: nil
     }
   }

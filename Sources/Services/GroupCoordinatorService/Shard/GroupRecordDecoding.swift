@@ -2,6 +2,7 @@ internal import Bytes
 internal import Group
 internal import Messages
 internal import Model
+internal import Node
 
 /// Thrown for a record in `__consumer_offsets` that this program does not understand.
 struct GroupRecordError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -110,7 +111,8 @@ extension GroupRecordCodec {
   private static func offset(_ message: Wire.OffsetCommitValue) -> CommittedOffset {
     CommittedOffset(
       offset: Offset(message.offset), leaderEpoch: message.leaderEpoch.map { LeaderEpoch($0) },
-      metadata: message.metadata, committedAt: Timestamp(message.commitTimestampMs))
+      writtenIn: message.writtenIn.map(EpochStart.init), metadata: message.metadata,
+      committedAt: Timestamp(message.commitTimestampMs))
   }
 
   private static func assignor(_ name: String) throws -> Assignor? {

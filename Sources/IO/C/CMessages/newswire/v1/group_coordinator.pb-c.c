@@ -1493,7 +1493,7 @@ const ProtobufCMessageDescriptor newswire__v1__commit_offsets_request__descripto
   (ProtobufCMessageInit) newswire__v1__commit_offsets_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__offset_to_commit__field_descriptors[6] =
+static const ProtobufCFieldDescriptor newswire__v1__offset_to_commit__field_descriptors[7] =
 {
   {
     "topic",
@@ -1567,8 +1567,21 @@ static const ProtobufCFieldDescriptor newswire__v1__offset_to_commit__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "epochs",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__V1__OffsetToCommit, n_epochs),
+    offsetof(Newswire__V1__OffsetToCommit, epochs),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__offset_to_commit__field_indices_by_name[] = {
+  6,   /* field[6] = epochs */
   4,   /* field[4] = leader_epoch */
   5,   /* field[5] = metadata */
   3,   /* field[3] = offset */
@@ -1579,7 +1592,7 @@ static const unsigned newswire__v1__offset_to_commit__field_indices_by_name[] = 
 static const ProtobufCIntRange newswire__v1__offset_to_commit__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor newswire__v1__offset_to_commit__descriptor =
 {
@@ -1589,7 +1602,7 @@ const ProtobufCMessageDescriptor newswire__v1__offset_to_commit__descriptor =
   "Newswire__V1__OffsetToCommit",
   "newswire.v1",
   sizeof(Newswire__V1__OffsetToCommit),
-  6,
+  7,
   newswire__v1__offset_to_commit__field_descriptors,
   newswire__v1__offset_to_commit__field_indices_by_name,
   1,  newswire__v1__offset_to_commit__number_ranges,
@@ -1826,7 +1839,7 @@ const ProtobufCMessageDescriptor newswire__v1__fetch_offsets_response__descripto
   (ProtobufCMessageInit) newswire__v1__fetch_offsets_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__committed_offset__field_descriptors[8] =
+static const ProtobufCFieldDescriptor newswire__v1__committed_offset__field_descriptors[9] =
 {
   {
     "topic",
@@ -1924,9 +1937,22 @@ static const ProtobufCFieldDescriptor newswire__v1__committed_offset__field_desc
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "epochs",
+    9,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__V1__CommittedOffset, n_epochs),
+    offsetof(Newswire__V1__CommittedOffset, epochs),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__committed_offset__field_indices_by_name[] = {
   6,   /* field[6] = commit_timestamp_ms */
+  8,   /* field[8] = epochs */
   7,   /* field[7] = error */
   4,   /* field[4] = leader_epoch */
   5,   /* field[5] = metadata */
@@ -1938,7 +1964,7 @@ static const unsigned newswire__v1__committed_offset__field_indices_by_name[] = 
 static const ProtobufCIntRange newswire__v1__committed_offset__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 9 }
 };
 const ProtobufCMessageDescriptor newswire__v1__committed_offset__descriptor =
 {
@@ -1948,7 +1974,7 @@ const ProtobufCMessageDescriptor newswire__v1__committed_offset__descriptor =
   "Newswire__V1__CommittedOffset",
   "newswire.v1",
   sizeof(Newswire__V1__CommittedOffset),
-  8,
+  9,
   newswire__v1__committed_offset__field_descriptors,
   newswire__v1__committed_offset__field_indices_by_name,
   1,  newswire__v1__committed_offset__number_ranges,

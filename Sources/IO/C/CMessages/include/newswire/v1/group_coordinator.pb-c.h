@@ -123,6 +123,8 @@ struct  Newswire__V1__OffsetToCommit
   int32_t partition;
   int64_t offset;
   char *metadata;
+  size_t n_epochs;
+  Newswire__V1__EpochStart **epochs;
   Newswire__V1__OffsetToCommit__LeaderEpochPresenceCase leader_epoch_presence_case;
   union {
     int32_t leader_epoch;
@@ -130,7 +132,7 @@ struct  Newswire__V1__OffsetToCommit
 };
 #define NEWSWIRE__V1__OFFSET_TO_COMMIT__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__offset_to_commit__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, (char *)protobuf_c_empty_string, NEWSWIRE__V1__OFFSET_TO_COMMIT__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, (char *)protobuf_c_empty_string, 0,NULL, NEWSWIRE__V1__OFFSET_TO_COMMIT__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__CommitOffsetsResponse
@@ -203,6 +205,8 @@ struct  Newswire__V1__CommittedOffset
   char *metadata;
   int64_t commit_timestamp_ms;
   Newswire__V1__ErrorDetail *error;
+  size_t n_epochs;
+  Newswire__V1__EpochStart **epochs;
   Newswire__V1__CommittedOffset__OffsetPresenceCase offset_presence_case;
   union {
     int64_t offset;
@@ -214,7 +218,7 @@ struct  Newswire__V1__CommittedOffset
 };
 #define NEWSWIRE__V1__COMMITTED_OFFSET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__committed_offset__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, (char *)protobuf_c_empty_string, 0, NULL, NEWSWIRE__V1__COMMITTED_OFFSET__OFFSET_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__COMMITTED_OFFSET__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, (char *)protobuf_c_empty_string, 0, NULL, 0,NULL, NEWSWIRE__V1__COMMITTED_OFFSET__OFFSET_PRESENCE__NOT_SET, {0}, NEWSWIRE__V1__COMMITTED_OFFSET__LEADER_EPOCH_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__ListGroupsRequest

@@ -1027,7 +1027,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__offset_commit_key__desc
   (ProtobufCMessageInit) newswire__internal__v1__offset_commit_key__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__offset_commit_value__field_descriptors[4] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__offset_commit_value__field_descriptors[5] =
 {
   {
     "offset",
@@ -1077,17 +1077,30 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__offset_commit_valu
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "written_in",
+    5,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__OffsetCommitValue, written_in),
+    &newswire__v1__epoch_start__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__internal__v1__offset_commit_value__field_indices_by_name[] = {
   3,   /* field[3] = commit_timestamp_ms */
   1,   /* field[1] = leader_epoch */
   2,   /* field[2] = metadata */
   0,   /* field[0] = offset */
+  4,   /* field[4] = written_in */
 };
 static const ProtobufCIntRange newswire__internal__v1__offset_commit_value__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__offset_commit_value__descriptor =
 {
@@ -1097,7 +1110,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__offset_commit_value__de
   "Newswire__Internal__V1__OffsetCommitValue",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__OffsetCommitValue),
-  4,
+  5,
   newswire__internal__v1__offset_commit_value__field_descriptors,
   newswire__internal__v1__offset_commit_value__field_indices_by_name,
   1,  newswire__internal__v1__offset_commit_value__number_ranges,
