@@ -51,10 +51,14 @@ def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
     suspend(trio.pid("broker-2"))
     until("one replica in sync", lambda: list(partition(trio, name).in_sync_replicas) == [1])
     produce_lines(trio, name, older)
-    member = ("consume", name, "--group", "readers", "--from", "beginning")
-    assert command(trio, *member, "--max-records", "3").splitlines() == ["common", *older[:2]]
+    member, early = (("consume", name, "--group", group, "--from", "beginning") for group in ("readers", "early"))
+    for words in (member, early):
+        assert command(trio, *words, "--max-records", "3").splitlines() == ["common", *older[:2]]
 
     hand_over(trio, name, loser=1, winner=2)
+    # There is no record yet after which a member would commit.
+    done = trio.run(*early, "--until-end")
+    assert (done.returncode, done.stdout) == (0, b"") and b"Going on at offset 1" in done.stderr, done
     producer = trio.begin("produce", name)
     producer.stdin.write("\n".join(newer).encode() + b"\n")
     producer.stdin.flush()

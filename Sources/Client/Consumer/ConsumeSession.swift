@@ -78,7 +78,7 @@ final class ConsumeSession {
     }
     self.progress.merge(progress) { $1 }
     for start in starts {
-      progress[start.partition]?.noteEpochs(start.epochs)
+      progress[start.partition]?.noteStart(start)
       let topic = start.partition.topic
       if let id = link.cache.topics[topic]?.id { topicIDs[topic] = id }
     }
@@ -204,7 +204,9 @@ final class ConsumeSession {
       case .cancel(let id): streams.removeValue(forKey: id)?.call?.cancel()
       case .refresh(let topic): link.refresh(topic)
       case .wake(let at): wake(at)
-      case .cut(let partition, let end): progress[partition]?.noteCut(at: end)
+      case .cut(let partition, let end):
+        progress[partition]?.noteCut(at: end)
+        options.onRewind?(partition, end)
       case .failed(let partition, let error):
         let isListed =
           link.cache.has(partition) && plan.timeUnknown(partition, at: loop.now) < Self.missingMax
@@ -289,7 +291,7 @@ final class ConsumeSession {
     plan.received(
       partition, on: stream.id, nextOffset: answer.nextOffset, leaderEpoch: answer.epochToResumeWith,
       epochs: answer.epochs, isEnd: answer.end)
-    if !answer.epochs.isEmpty { progress[partition]?.noteEpochs(answer.epochs) }
+    if !answer.epochs.isEmpty { progress[partition]?.noteWritten(in: answer.epochs) }
     if known == nil { noteStart(of: partition, answer, on: stream) }
     if !stream.unanswered.isEmpty, stream.unanswered.remove(partition) != nil {
       progress[partition]?.noteAnswer(in: answer.leaderEpoch)

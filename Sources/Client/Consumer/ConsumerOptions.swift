@@ -1,5 +1,5 @@
 /// How a consumer reads.
-public struct ConsumerOptions: Hashable, Sendable {
+public struct ConsumerOptions: Sendable {
   /// What to do when an offset is outside the log, for example because its records have been deleted.
   public var onOffsetOutOfRange = ResetPolicy.fail
   /// The maximum size of a broker's answer in bytes, up to 3.5 MiB. A single larger batch is still delivered.
@@ -8,6 +8,9 @@ public struct ConsumerOptions: Hashable, Sendable {
   public var bufferBytes = 16 << 20
   /// Whether to verify the batches' checksums.
   public var checksChecksums = true
+  /// Called when reading goes back to `offset`, because the partition no longer has the records before the reader's
+  /// position: an unclean election has lost them. It runs on the client's event loop, and must not block.
+  public var onRewind: (@Sendable (TopicPartition, _ offset: Int64) -> Void)?
 
   /// Creates the default options.
   public init() {}

@@ -17,7 +17,9 @@ final class PartitionProgress: Sendable {
   private let epochChange = Mutex(())
   private let deliveredEpoch = Atomic<Int32>(-1)
   private let cuts = Mutex<[Cut]>([])
-  private let epochs = Mutex<[NewswireV1.EpochStart]>([])
+  private let writtenIn = Mutex<[NewswireV1.EpochStart]>([])
+  /// The committed offset at which reading began, if it came with an epoch.
+  private let start = Mutex<(offset: Int64, leaderEpoch: Int32)?>(nil)
   private let revoked = Atomic<Bool>(false)
   private let announced = Atomic<Bool>(false)
   /// The topic's ID if a group assigned the partition, to detect a new topic with the same name.
@@ -40,14 +42,28 @@ final class PartitionProgress: Sendable {
     }
   }
 
+  /// Notes where reading begins.
+  func noteStart(_ first: FetchPlan.Start) {
+    noteWritten(in: first.epochs)
+    guard case .offset(let offset) = first.position, let epoch = first.leaderEpoch else { return }
+    start.withLock { $0 = (offset, epoch) }
+  }
+
   /// Notes in which epochs the records were written that have been received.
-  func noteEpochs(_ latest: [NewswireV1.EpochStart]) { epochs.withLock { $0 = latest } }
+  func noteWritten(in epochs: [NewswireV1.EpochStart]) { writtenIn.withLock { $0 = epochs } }
 
   /// The epoch in which the record before `offset` was written, if that is still known.
-  func epoch(before offset: Int64) -> NewswireV1.EpochStart? { epochs.withLock { $0.last { $0.startOffset < offset } } }
+  func writtenIn(before offset: Int64) -> [NewswireV1.EpochStart] {
+    writtenIn.withLock { Array($0.prefix { $0.startOffset < offset }.suffix(1)) }
+  }
 
   /// Notes that the records received so far count only up to `end`.
-  func noteCut(at end: Int64) { cuts.withLock { $0.append(Cut(end: end)) } }
+  func noteCut(at end: Int64) {
+    cuts.withLock { $0.append(Cut(end: end)) }
+    // The committed offset has to go back too, and there may be no further record to process.
+    guard processed == nil, let start = start.withLock({ $0 }), end < start.offset else { return }
+    advance(to: end, leaderEpoch: start.leaderEpoch)
+  }
 
   /// Notes the leader epoch of the first answer after a cut.
   func noteAnswer(in leaderEpoch: Int32) {

@@ -7,12 +7,13 @@ internal import Transport
 ///
 /// Belongs to the client's loop. `GroupMember` makes the decisions; this class does the I/O.
 final class GroupSession {
-  /// An offset to commit.
+  /// An offset that is to be committed, or has been.
   struct Offset: Hashable {
     var next: Int64
+    /// The leader epoch in which the record before `next` was served.
     var leaderEpoch: Int32?
-    /// The epoch in which the record before `next` was written.
-    var writtenIn: NewswireV1.EpochStart?
+    /// The one in which it was written, or none.
+    var writtenIn: [NewswireV1.EpochStart] = []
     /// The ID of the topic that was read; empty for whichever topic currently has the name.
     var topicID: [UInt8] = []
     /// The cuts of the log that this offset takes into account, by their ends.
@@ -23,11 +24,9 @@ final class GroupSession {
     func adjusted(to token: PartitionProgress) -> Offset {
       // A bare number may be that of a lost record which the reader still had.
       guard let leaderEpoch else { return Offset(next: next, topicID: token.topicID, cutEnds: token.passedCutEnds) }
-      if let end = token.end(of: leaderEpoch), end < next {
-        return Offset(next: end, topicID: token.topicID, cutEnds: token.cutEnds)
-      }
+      let next = min(next, token.end(of: leaderEpoch) ?? next)
       return Offset(
-        next: next, leaderEpoch: leaderEpoch, writtenIn: token.epoch(before: next), topicID: token.topicID,
+        next: next, leaderEpoch: leaderEpoch, writtenIn: token.writtenIn(before: next), topicID: token.topicID,
         cutEnds: token.cutEnds)
     }
   }
@@ -347,10 +346,10 @@ final class GroupSession {
   private func start(of partition: TopicPartition, at committed: Offset) -> FetchPlan.Start {
     var start = FetchPlan.Start(partition: partition, position: .offset(committed.next))
     // Any client may have committed the epoch. A broker would wait for one that has not begun.
-    if let epoch = committed.leaderEpoch ?? committed.writtenIn?.leaderEpoch, epoch >= 0,
+    if let epoch = committed.leaderEpoch ?? committed.writtenIn.last?.leaderEpoch, epoch >= 0,
       epoch <= link.cache.state(of: partition)?.leaderEpoch ?? -1
     {
-      (start.leaderEpoch, start.epochs) = (epoch, committed.writtenIn.map { [$0] } ?? [])
+      (start.leaderEpoch, start.epochs) = (epoch, committed.writtenIn)
     }
     return start
   }
@@ -455,7 +454,9 @@ final class GroupSession {
           NewswireError(.partitionNotAssigned, "the member has lost partition \(partition) since it read the record")))
     }
     let epoch = record.ownership.leaderEpoch
-    commit([partition: Offset(next: next, leaderEpoch: epoch)]) { [queue] result in
+    // The member knows nothing about the epochs of a record that another consumer has read.
+    commit([partition: Offset(next: next, leaderEpoch: record.ownership.progress == nil ? nil : epoch)]) {
+      [queue] result in
       if case .success = result { queue.skip(partition, before: next, leaderEpoch: epoch ?? .max) }
       done(result)
     }

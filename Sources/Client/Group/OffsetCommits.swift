@@ -129,7 +129,7 @@ final class OffsetCommits {
       offsets: sent.map { partition, offset in
         .init(
           topic: partition.topic, topicID: offset.topicID, partition: partition.partition, offset: offset.next,
-          leaderEpoch: offset.leaderEpoch, epochs: offset.writtenIn.map { [$0] } ?? [])
+          leaderEpoch: offset.leaderEpoch, epochs: offset.writtenIn)
       }, number: commit.number)
     let me = LoopBound(self, on: session.loop)
     session.coordinator.unary(
@@ -231,7 +231,7 @@ extension OffsetCommits.Fetched {
       let partition = TopicPartition(offset.topic, offset.partition)
       if let next = offset.offset {
         offsets[partition] = GroupSession.Offset(
-          next: next, leaderEpoch: offset.leaderEpoch, writtenIn: offset.epochs.last)
+          next: next, leaderEpoch: offset.leaderEpoch, writtenIn: offset.epochs)
       }
       guard let error = offset.error.map({ NewswireError($0) }) else { continue }
       guard error.reason == .unknownTopic || error.reason == .partitionOutOfRange else { return error }

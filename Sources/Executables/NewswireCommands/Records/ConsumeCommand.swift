@@ -98,6 +98,10 @@ enum ConsumeCommand {
     let topic = arguments.value(CommonOptions.topic)
     var options = GroupConsumerOptions()
     options.resetPolicy = arguments.value(from) == .end ? .latest : .earliest
+    options.consuming.onRewind = { partition, offset in
+      StandardStreams.warn(
+        "Partition \(partition) has lost records that the group had read. Going on at offset \(offset).")
+    }
     let member = client.groupConsumer(group: name, topics: [topic], options)
     let watch =
       try await arguments.contains(untilEnd)

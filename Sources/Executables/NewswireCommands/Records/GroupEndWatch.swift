@@ -37,7 +37,7 @@ struct GroupEndWatch: Sendable {
       let committed = try await committedOffsets()
       let latest = try await client.admin.listOffsets(topic: topic, .latest)
       return open.filter { partition, end in
-        // A commit beyond the end is of a log that has since lost records. Members start as if there were none.
+        // A commit beyond the end is of a log that has since lost records. A member will go back, and commit that.
         let valid = committed[partition].flatMap { $0 <= latest[partition]?.offset ?? 0 ? $0 : nil }
         guard let next = valid ?? (startsAtEnd ? nil : 0) else { return true }
         return max(next, starts[partition]?.offset ?? 0) < end
