@@ -146,8 +146,8 @@ extension NewswireV1 {
   /// fails for good with FENCED_LEADER_EPOCH. The metadata `end_offset` then tells from where on they are lost. The list
   /// belongs to one topic, not to a later one with the same name: name the `topic_id` with it.
   ///
-  /// A producer checks its acknowledged records likewise: with a Consume call with `until_end`, from the offset after the
-  /// last of them, that names that record's offset with the `leader_epoch` of its acknowledgement.
+  /// A producer checks its acknowledged records likewise: it calls Consume with `until_end` from the offset after the last
+  /// of them. The only entry of `epochs` has that record's offset, and the `leader_epoch` of its acknowledgement.
   public struct EpochStart: Message {
     /// The leader epoch.
     public var leaderEpoch: Int32 = 0
