@@ -137,9 +137,7 @@ struct MetadataCache {
   }
 
   /// True if the partition is known to exist.
-  func has(_ partition: TopicPartition) -> Bool {
-    topics[partition.topic]?.partitions.indices.contains(Int(partition.partition)) == true
-  }
+  func has(_ partition: TopicPartition) -> Bool { state(of: partition) != nil }
 
   /// The partition's leader; nil if there is none or it is unknown.
   func leader(of partition: TopicPartition) -> Int32? { state(of: partition)?.leader }
@@ -155,12 +153,12 @@ struct MetadataCache {
   /// The best broker to read from in `rack`: the leader if it is there, otherwise an in-sync replica there if possible,
   /// or else the leader.
   func reader(of partition: TopicPartition, rack: String) -> Int32? {
-    guard let leader = leader(of: partition) else { return nil }
+    guard let state = state(of: partition), let leader = state.leader else { return nil }
     func isNear(_ broker: Int32) -> Bool {
       nodes.contains { $0.role == .broker && $0.id == broker && $0.isActive && $0.rack == rack }
     }
     guard !rack.isEmpty, !isNear(leader) else { return leader }
-    return topics[partition.topic]?.partitions[Int(partition.partition)].inSync.first(where: isNear) ?? leader
+    return state.inSync.first(where: isNear) ?? leader
   }
 
   /// The partitions of a topic that have a leader, in ascending order.

@@ -73,8 +73,7 @@ public struct LeaderEpochHistory: Hashable, Sendable {
     func first(in one: Self, against other: Self) -> Offset? {
       one.entries.first { (other.epoch(at: $0.startOffset) ?? $0.epoch) != $0.epoch }?.startOffset
     }
-    guard let own = first(in: self, against: other) else { return first(in: other, against: self) }
-    return min(own, first(in: other, against: self) ?? own)
+    return [first(in: self, against: other), first(in: other, against: self)].compactMap(\.self).min()
   }
 }
 
