@@ -37,7 +37,7 @@ public enum SmallArray<Element>: RandomAccessCollection, ExpressibleByArrayLiter
   }
 
   /// Adds an element at the end.
-  @inlinable public mutating func append(_ element: Element) {
+  @inlinable public mutating func append(_ element: consuming Element) {
     switch consume self {
     case .none: self = .one(element)
     case .one(let first):

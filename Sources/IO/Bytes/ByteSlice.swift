@@ -90,7 +90,7 @@ public struct ByteSlice: Sendable {
   /// Calls `body` with the bytes, which are valid only during the call.
   @inlinable
   public func withUnsafeBytes<R, E: Error>(_ body: (UnsafeRawBufferPointer) throws(E) -> R) throws(E) -> R {
-    try body(UnsafeRawBufferPointer(start: storage.map { UnsafeRawPointer($0.base) + offset }, count: count))
+    try body(UnsafeRawBufferPointer(start: storage?.base.advanced(by: offset), count: count))
   }
 
   /// A part of this slice. `range` is relative to the slice's start and must be within it.

@@ -68,9 +68,10 @@ struct ProducerIntake {
   mutating func takeWaiters(of run: ProduceRun) -> SmallArray<Waiter> {
     let slot = run.slot
     var done = SmallArray<Waiter>.none
-    while waiters.count > slot, let first = waiters[slot].first, first.number < run.endNumber {
+    while waiters.count > slot, waiters[slot].first?.number ?? .max < run.endNumber,
+      let first = waiters[slot].popFirst()
+    {
       done.append(first)
-      _ = waiters[slot].popFirst()
     }
     return done
   }

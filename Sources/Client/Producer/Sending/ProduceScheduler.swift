@@ -229,7 +229,7 @@ struct ProduceScheduler {
   }
 
   /// True if the partition has requests to send again.
-  @inline(__always) func hasDue(_ slot: Slot) -> Bool { requests(of: slot).contains { $0.stage == .due } }
+  @inline(__always) func hasDue(_ slot: Slot) -> Bool { slot < windows.count && windows[slot].nextDue != nil }
 
   /// Sends the partition's due requests when it is its turn.
   mutating func goOn(_ slot: Slot, leader: Int32?) { queue(slot, leader) }
@@ -315,7 +315,7 @@ struct ProduceScheduler {
   // MARK: Numbers
 
   /// True if the leader may be expecting sequence numbers that will never arrive.
-  func isBroken(_ slot: Slot) -> Bool { slot < windows.count && windows[slot].isBroken }
+  @inline(__always) func isBroken(_ slot: Slot) -> Bool { slot < windows.count && windows[slot].isBroken }
 
   /// The requests that need new sequence numbers, possibly none; nil unless the partition must and can be renumbered
   /// now.

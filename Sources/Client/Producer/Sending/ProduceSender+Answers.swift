@@ -89,11 +89,11 @@ extension ProduceSender {
   /// Reports all finished requests that have no unfinished ones before them.
   private func tellInOrder(_ slot: Slot) {
     while let number = scheduler.popFinished(slot) {
-      guard let request = requests.removeValue(forKey: number), let result = request.result else { continue }
+      guard let request = requests.removeValue(forKey: number), let result = request.result.take() else { continue }
       finish(request.run, request.partition, bytes: request.bytes.count, result)
     }
     if let failure { return failAllQueued(slot, failure) }
-    renumber(slot)
+    if scheduler.isBroken(slot) { renumber(slot) }
     goOn(slot)
   }
 

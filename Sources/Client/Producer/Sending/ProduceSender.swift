@@ -274,7 +274,7 @@ final class ProduceSender {
   }
 
   /// True if records wait until it is known whether earlier ones have been lost.
-  private var hasRecordsInDoubt: Bool { doubts.keys.contains(where: shared.isReady) }
+  private var hasRecordsInDoubt: Bool { !doubts.isEmpty && doubts.keys.contains(where: shared.isReady) }
 
   /// True if there is a producer ID or none is needed.
   private func isIdentified() -> Bool {
@@ -314,24 +314,36 @@ final class ProduceSender {
   }
 
   private func send(_ turn: ProduceScheduler.Turn) {
-    let slot = turn.slot
-    if turn.isNew {
-      guard let run = shared.take(slot)?.joined(in: shared.pool) else { return scheduler.dropped(slot, turn.number) }
-      guard loop.now - run.openedAt < options.deliveryTimeout else { return expire(run, turn) }
-      let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp(slot, run.recordsCount))
-      requests[turn.number] = Request(run: run, partition: partition(of: slot), bytes: bytes)
-      scheduler.took(slot, turn.number, bytes: bytes.count)
-      if !isTrimScheduled { trimLater() }
-      goOn(slot)
+    if turn.isNew, let run = shared.take(turn.slot) {
+      sendNew(run.joined(in: shared.pool), turn)
+    } else if let request = requests[turn.number] {
+      send(request, turn)
+    } else {
+      scheduler.dropped(turn.slot, turn.number)
     }
-    guard let request = requests[turn.number] else { return scheduler.dropped(slot, turn.number) }
+  }
+
+  private func sendNew(_ run: consuming ProduceRun, _ turn: ProduceScheduler.Turn) {
+    let slot = turn.slot
+    guard loop.now - run.openedAt < options.deliveryTimeout else { return expire(run, turn) }
+    let producer = stamp(slot, run.recordsCount)
+    let bytes = run.finished(codec: options.codec, compressor: compressor, producer: producer)
+    scheduler.took(slot, turn.number, bytes: bytes.count)
+    let request = Request(run: run, partition: partition(of: slot), bytes: bytes)
+    requests[turn.number] = request
+    if !isTrimScheduled { trimLater() }
+    goOn(slot)
+    send(request, turn)
+  }
+
+  private func send(_ request: Request, _ turn: ProduceScheduler.Turn) {
     let left = request.run.openedAt + options.deliveryTimeout - loop.now
     let timeout = min(options.requestTimeout, max(left, .milliseconds(1)))
     let message = NewswireV1.ProduceRequest(
       topic: request.partition.topic, partition: request.partition.partition, acks: acks,
       timeout: .init(timeout), batches: .bytes(request.bytes))
     let route = link.route(to: turn.broker)
-    let attempt = scheduler.attempts(slot, turn.number)
+    let attempt = scheduler.attempts(turn.slot, turn.number)
     if route.isDirect, options.repeatsSafely, SharedProduceStream.suits(request.bytes),
       let stream = link.produceStream(to: turn.broker, on: route.channel)
     {

@@ -55,7 +55,8 @@ struct ProduceWindow {
     !isResting && (nextDue != nil && sendingCount < countMax || takesNew(countMax: countMax))
   }
 
-  private var nextDue: Int? { requests.firstIndex { $0.stage == .due } }
+  /// The index of the first request that waits to be sent again.
+  var nextDue: Int? { requests.firstIndex { $0.stage == .due } }
 
   private func takesNew(countMax: Int) -> Bool {
     hasMore && !isBroken && !isEnding && requests.count < countMax

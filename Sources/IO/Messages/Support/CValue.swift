@@ -136,6 +136,7 @@ extension Arena {
     guard !list.isEmpty else { return (0, nil) }
     let structs = allocate(M.Wire.self, list.count)
     let pointers = allocate(UnsafeMutablePointer<M.Wire>?.self, list.count)
+    let list = list.span
     for index in list.indices {
       list[index].fill(structs + index, in: self)
       (pointers + index).initialize(to: structs + index)

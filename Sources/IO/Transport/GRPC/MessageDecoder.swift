@@ -20,15 +20,23 @@ final class MessageDecoder {
     let latest = latest(M.self)
     // A handler may cause the next message to be delivered.
     guard !latest.isInUse else { return body(try M(decoding: bytes)) }
-    try latest.message.decode(bytes)
     latest.isInUse = true
-    body(latest.message)
-    latest.isInUse = false
-    let payloadBytes = latest.message.wirePayload.count
-    if bytes.count - payloadBytes > Self.smallBytesMax {
-      latest.message = M()
+    defer { latest.isInUse = false }
+    try Self.decode(bytes, into: &latest.message, body)
+  }
+
+  /// As `inout`, the message is lent to `body`. Reading it from its object would copy it.
+  @inline(never)
+  private static func decode<M: Message>(
+    _ bytes: ByteSlice, into message: inout M, _ body: (M) -> Void
+  ) throws(MessageError) {
+    try message.decode(bytes)
+    body(message)
+    let payloadBytes = message.wirePayload.count
+    if bytes.count - payloadBytes > smallBytesMax {
+      message = M()
     } else if payloadBytes > 0 {
-      latest.message.wirePayload = .none
+      message.wirePayload = .none
     }
   }
 

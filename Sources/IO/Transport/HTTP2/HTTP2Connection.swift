@@ -13,7 +13,7 @@ protocol HTTP2ConnectionOwner: AnyObject {
   func settingsChanged(_ connection: HTTP2Connection)
   /// The peer accepts no new streams. Those above `lastStreamID` end as refused.
   func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String)
-  /// A stream has ended.
+  /// Client: a stream has ended.
   func streamEnded(_ connection: HTTP2Connection)
   /// The connection has closed. This is the last call. `wasReady` is false if `connectionReady` was never called.
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool)

@@ -46,7 +46,8 @@ final class HTTP2Session {
   private var writable: [HTTP2Stream] = []
   private var answered: [Answered] = []
   /// The stream that was looked up last, because most incoming frames belong to the same stream as the previous one.
-  private var latest: HTTP2Stream?
+  /// It is one of `all`.
+  private var latest: Unmanaged<HTTP2Stream>?
   private var guardian: AbuseGuard
   /// The stream of the DATA frame being received, and the number of bytes still missing.
   private var incomingData: (id: Int32, left: Int) = (0, 0)
@@ -57,6 +58,8 @@ final class HTTP2Session {
   private var isWithinData = false
   private var now = Instant(0)
   private var isTerminated = false
+  /// True from `needsFlush` until the next `fill`.
+  private(set) var isFlushDue = false
 
   // The output buffer being filled.
   private var target: UnsafeMutableRawBufferPointer = .init(start: nil, count: 0)
@@ -123,6 +126,7 @@ final class HTTP2Session {
 
   /// Writes pending output to `buffer`. Returns the number of bytes; 0 if there is nothing more for now.
   func fill(_ buffer: UnsafeMutableRawBufferPointer) -> Int {
+    isFlushDue = false
     flow.giveTurns()
     guard nghttp2_session_want_write(nghttp2) != 0 else { return 0 }
     target = buffer
@@ -148,7 +152,7 @@ final class HTTP2Session {
   }
 
   /// Asks the delegate to call `fill` soon.
-  func needsFlush() { delegate?.sessionNeedsFlush() }
+  func needsFlush() { if !exchange(&isFlushDue, with: true) { delegate?.sessionNeedsFlush() } }
 
   /// Closes all streams because the connection is gone. Must not be called from a stream's handler.
   func close(_ reason: String) {
@@ -382,11 +386,9 @@ extension HTTP2Session {
     nghttp2_session_set_stream_user_data(nghttp2, id, Unmanaged.passUnretained(stream).toOpaque())
   }
 
-  /// Runs for every field, so it retains nothing: the session keeps its streams, and adding a field calls no handler.
   func fieldReceived(_ id: Int32, _ name: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Int32 {
-    guard let stream = unretainedStream(id) else { return 0 }
     let bytesMax = limits.headerListBytesMax
-    if stream._withUnsafeGuaranteedRef({ $0.fieldReceived(name, value, listBytesMax: bytesMax) }) { return 0 }
+    if withStream(id, { $0?.fieldReceived(name, value, listBytesMax: bytesMax) ?? true }) { return 0 }
     terminate(.enhanceYourCalm, "a header list of more than \(limits.headerListBytesMax * 16) bytes")
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE.rawValue
   }
@@ -445,7 +447,7 @@ extension HTTP2Session {
     let header = frame.pointee.hd
     switch role {
     case .client:
-      if UInt32(header.type) == NGHTTP2_HEADERS.rawValue { stream(header.stream_id)?.isRequestSent = true }
+      if UInt32(header.type) == NGHTTP2_HEADERS.rawValue { withStream(header.stream_id) { $0?.isRequestSent = true } }
     case .server:
       if [NGHTTP2_HEADERS.rawValue, NGHTTP2_DATA.rawValue].contains(UInt32(header.type)) { guardian.refill(.ping) }
       // nghttp2 reports no invalid frame if it is the `content-length` that is violated.
@@ -455,10 +457,14 @@ extension HTTP2Session {
         count(.reset, "invalid requests")
       }
       let isEnd = header.flags & UInt8(NGHTTP2_FLAG_END_STREAM.rawValue) != 0
-      guard isEnd, let stream = stream(header.stream_id), !stream.isRemoteEnded else { return }
-      stream.isAnswerSent = true
-      answered.append(Answered(stream: stream, generation: stream.generation))
+      if isEnd { withStream(header.stream_id) { answerSent(on: $0) } }
     }
+  }
+
+  private func answerSent(on stream: HTTP2Stream?) {
+    guard let stream, !stream.isRemoteEnded else { return }
+    stream.isAnswerSent = true
+    answered.append(Answered(stream: stream, generation: stream.generation))
   }
 
   /// Server: a response that cannot be sent, because its headers are too large, must not leave the caller waiting.
@@ -469,13 +475,13 @@ extension HTTP2Session {
     }
   }
 
-  func streamClosed(_ stream: HTTP2Stream, _ code: UInt32) {
-    guard stream.isOpen else { return }
+  func streamClosed(_ stream: HTTP2Stream?, _ code: UInt32) {
+    guard let stream, stream.isOpen else { return }
     openStreams -= 1
     flow.streamClosed(stream)
     stream.close(streamEnd(stream, code))
     idle.append(stream)
-    delegate?.streamEnded()
+    if role == .client { delegate?.streamEnded() }
   }
 
   private func streamEnd(_ stream: HTTP2Stream, _ code: UInt32) -> StreamEnd {
@@ -485,13 +491,20 @@ extension HTTP2Session {
     return stream.isRequestSent ? .reset(code: code) : .unprocessed("the request was not sent")
   }
 
-  func stream(_ id: Int32) -> HTTP2Stream? { unretainedStream(id)?.takeUnretainedValue() }
+  private func stream(_ id: Int32) -> HTTP2Stream? { withStream(id) { $0 } }
+
+  /// Lends a stream without retaining it. Only `close` and `trim` let go of streams, and no handler may call those.
+  @inline(__always)
+  func withStream<R>(_ id: Int32, _ body: (HTTP2Stream?) -> R) -> R {
+    guard let stream = unretainedStream(id) else { return body(nil) }
+    return stream._withUnsafeGuaranteedRef { body($0) }
+  }
 
   private func unretainedStream(_ id: Int32) -> Unmanaged<HTTP2Stream>? {
-    if let latest, latest.id == id, id != 0 { return .passUnretained(latest) }
+    if id != 0, latest?._withUnsafeGuaranteedRef({ $0.id }) == id { return latest }
     guard let opaque = nghttp2_session_get_stream_user_data(nghttp2, id) else { return nil }
-    latest = Unmanaged<HTTP2Stream>.fromOpaque(opaque).takeUnretainedValue()
-    return .fromOpaque(opaque)
+    latest = .fromOpaque(opaque)
+    return latest
   }
 
   private func headersReceived(_ frame: UnsafePointer<nghttp2_frame>, _ stream: HTTP2Stream, _ isEnd: Bool) {

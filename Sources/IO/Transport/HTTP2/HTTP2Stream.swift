@@ -136,7 +136,7 @@ final class HTTP2Stream {
   func finish() { end(.plain) }
 
   /// Server: ends this side with trailers once all queued data has been sent.
-  func finish(trailers: HeaderBlock) { end(.trailers(trailers)) }
+  func finish(trailers: consuming HeaderBlock) { end(.trailers(trailers)) }
 
   /// Server: ends this side with `grpc-status: 0`.
   func finishOK() { end(.okTrailers) }
@@ -169,20 +169,16 @@ final class HTTP2Stream {
     resume()
   }
 
-  private func end(_ ending: Ending) {
+  private func end(_ ending: consuming Ending) {
     guard isOpen, case .open = self.ending else { return }
     self.ending = ending
     resume()
   }
 
   private func resume() {
-    guard let session else { return }
-    if isDeferred {
-      isDeferred = false
-      session.resume(id)
-    } else {
-      session.needsFlush()
-    }
+    if exchange(&isDeferred, with: false) { session?.resume(id) }
+    // Asking first saves retaining the session.
+    if session?.isFlushDue == false { session?.needsFlush() }
   }
 
   // MARK: Called by the session while it sends
@@ -385,8 +381,7 @@ final class HTTP2Stream {
     dropIncompleteMessage()
     waiting.removeAll()
     dropLargeHeaders()
-    let handler = self.handler
-    if session?.role == .client { self.handler = nil }
+    let handler = session?.role == .client ? self.handler.take() : self.handler
     handler?.streamClosed(end)
   }
 

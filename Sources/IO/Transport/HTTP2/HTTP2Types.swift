@@ -83,7 +83,7 @@ protocol HTTP2SessionDelegate: AnyObject {
   func sessionNeedsFlush()
   /// Server: a request's headers are complete. Must set the stream's handler.
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock)
-  /// A stream has ended. `openStreams` is already updated.
+  /// Client: a stream has ended. `openStreams` is already updated.
   func streamEnded()
   /// The peer's SETTINGS have arrived.
   func settingsReceived()

@@ -71,11 +71,11 @@ struct MessageAssembler {
   }
 
   /// Consumes as much as possible from the front of `bytes`. Checks the size before allocating memory, and the budget
-  /// again as data arrives, because many messages may have started at the same time. `memory` is evaluated only when a
-  /// large message begins.
+  /// again as data arrives, because many messages may have started at the same time. `memory` and `handler` are
+  /// evaluated only when a large message begins.
   mutating func take(
     _ bytes: inout UnsafeRawBufferPointer, messageBytesMax: Int, memory: @autoclosure () -> MemoryRule = .counted,
-    for handler: (any HTTP2StreamHandler)? = nil
+    for handler: @autoclosure () -> (any HTTP2StreamHandler)? = nil
   ) -> Step {
     if prefixCount < 5 {
       while prefixCount < 5 {
@@ -86,17 +86,17 @@ struct MessageAssembler {
       }
       if let refusal = begin(messageBytesMax, memory) { return .refused(refusal) }
       if capacity >= MessageMemory.placeableBytesMin, let storage,
-        let offset = handler?.pageOffset(forMessageStarting: bytes)
+        let offset = handler()?.pageOffset(forMessageStarting: bytes)
       {
         start = (offset &- Int(bitPattern: storage.base)) & (MessageMemory.pageBytes - 1)
       }
     }
     let count = min(length - filled, bytes.count)
     if filled + count > capacity { grow(to: min(max(filled + count, 2 * capacity), length)) }
-    if count > 0, let storage, let source = bytes.baseAddress {
-      let place = storage.base + start + filled
+    if count > 0, let base = storage?.base, let source = bytes.baseAddress {
+      let place = base + start + filled
       if source != UnsafeRawPointer(place) { place.copyMemory(from: source, byteCount: count) }
-      if isCounted {
+      if isCounted, let storage {
         guard MemoryBudget.received.hasRoom(for: count) else { return .refused(.overBudget(announced: length)) }
         MessageMemory.shared.charge(storage, count)
       }
@@ -104,7 +104,8 @@ struct MessageAssembler {
       bytes = UnsafeRawBufferPointer(rebasing: bytes[count...])
     }
     guard filled == length else { return .needsMore }
-    let message = length == 0 ? .empty : storage.map { ByteSlice($0, offset: start, count: length) } ?? .empty
+    let message =
+      if let storage = storage.take() { ByteSlice(storage, offset: start, count: length) } else { ByteSlice() }
     let isCompressed = prefix >> 32 == 1
     reset()
     return .message(message, isCompressed: isCompressed)

@@ -98,11 +98,13 @@ private func installReceiving(_ made: OpaquePointer) {
     }
   }
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(made) { _, _, id, bytes, count, data in
-    session(data) { $0.dataReceived($0.stream(id), UnsafeRawBufferPointer(start: bytes, count: count)) }
+    session(data) { session in
+      session.withStream(id) { session.dataReceived($0, UnsafeRawBufferPointer(start: bytes, count: count)) }
+    }
     return 0
   }
   nghttp2_session_callbacks_set_on_frame_recv_callback(made) { _, frame, data in
-    session(data) { $0.frameReceived(frame!, $0.stream(frame!.pointee.hd.stream_id)) }
+    session(data) { session in session.withStream(frame!.pointee.hd.stream_id) { session.frameReceived(frame!, $0) } }
     return 0
   }
   nghttp2_session_callbacks_set_on_invalid_frame_recv_callback(made) { _, _, _, data in
@@ -110,9 +112,7 @@ private func installReceiving(_ made: OpaquePointer) {
     return 0
   }
   nghttp2_session_callbacks_set_on_stream_close_callback(made) { _, id, code, data in
-    session(data) { session in
-      if let stream = session.stream(id) { session.streamClosed(stream, code) }
-    }
+    session(data) { session in session.withStream(id) { session.streamClosed($0, code) } }
     return 0
   }
 }

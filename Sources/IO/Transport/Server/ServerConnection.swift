@@ -27,14 +27,15 @@ final class ServerConnection: HTTP2ConnectionOwner {
   }
 
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock, on connection: HTTP2Connection) {
-    let call = (stream.handler as? ServerCall) ?? ServerCall(stream: stream, connection: self)
+    if let call = stream.handler as? ServerCall { return call.begin(headers) }
+    let call = ServerCall(stream: stream, connection: self)
     stream.handler = call
     call.begin(headers)
   }
 
   /// The trailers of a successful call with `metadata`. Must not be modified.
   func trailers(_ metadata: Metadata) -> HeaderBlock {
-    if let latestTrailers, latestTrailers.metadata == metadata { return latestTrailers.block }
+    if latestTrailers?.metadata == metadata, let block = latestTrailers?.block { return block }
     let block = HeaderBlock()
     block.append(Status(.ok, "", trailers: metadata))
     latestTrailers = (metadata, block)

@@ -61,12 +61,15 @@ public struct UnaryCall<Response: Message> {
   }
 
   /// Sends the response and ends the call.
-  public func reply(_ response: Response) {
+  public func reply(_ response: Response) { reply(response, trailers: trailers) }
+
+  /// Likewise, but with these trailers instead of the call's own.
+  public func reply(_ response: Response, trailers: Metadata) {
     guard isAwaited else { return }
     let encoded = response.encoded()
     call.cancelled = nil
     call.send(encoded.head, encoded.payload, compress: call.isResponseCompressed)
-    call.finish(call.trailers)
+    call.finish(trailers)
   }
 
   /// Sends a response that is already encoded, and ends the call. The pieces are neither copied nor compressed.

@@ -41,9 +41,13 @@ final class BrokerLanes: Sendable {
   }
 
   /// The lane that owns `place`; the same after a restart with the same number of loops.
-  func owner(of place: TopicPartition) -> LoopBound<BrokerLane> {
-    all[Int(place.stableHash % UInt64(all.count))]
+  func owner(of place: TopicPartition) -> LoopBound<BrokerLane> { all[index(of: place)] }
+
+  func isOwner(_ lane: BrokerLane, of place: TopicPartition) -> Bool {
+    loops[index(of: place)] == ObjectIdentifier(lane.loop)
   }
+
+  private func index(of place: TopicPartition) -> Int { Int(place.stableHash % UInt64(all.count)) }
 
   /// Runs `body` with a replica on its own loop, and waits for its answer.
   func on<Answer: Sendable>(

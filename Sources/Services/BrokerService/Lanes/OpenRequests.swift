@@ -17,7 +17,7 @@ struct OpenRequests<Value> {
   var isEmpty: Bool { free.count == places.count }
 
   /// Adds a request and returns its id.
-  mutating func insert(_ value: Value) -> RequestID {
+  mutating func insert(_ value: consuming Value) -> RequestID {
     guard let place = free.popLast() else {
       let id = nextID(at: places.count)
       places.append(Place(id: id, value: value))

@@ -5,12 +5,15 @@ internal import Transport
 
 extension BrokerCalls {
   /// `Produce`: one request, one response.
-  func produce(_ request: API.ProduceRequest, _ call: UnaryCall<API.ProduceResponse>) {
+  ///
+  /// Inlined into the router's generic code, it would get copies of both arguments.
+  @inline(never)
+  func produce(_ request: borrowing API.ProduceRequest, _ call: borrowing UnaryCall<API.ProduceResponse>) {
     let lane = lanes.here(call.loop)
     if lane.sharedBatches.add(request, call, self, on: lane) { return }
     // Earlier calls must be appended first.
     lane.sharedBatches.appendAll()
-    ProduceOperation.begin(request, for: .call(call), self, on: lane)
+    ProduceOperation.begin(request, for: .call(copy call), self, on: lane)
   }
 
   /// Answers a `Produce`; `node` is the node that the answer comes from.

@@ -92,7 +92,7 @@ final class ProduceOperation {
 
   /// Begins `request`. The caller is always answered on its own loop; if the request is refused, possibly at once.
   static func begin(
-    _ request: NewswireV1.ProduceRequest, for caller: Caller, _ calls: BrokerCalls, on lane: BrokerLane,
+    _ request: NewswireV1.ProduceRequest, for caller: consuming Caller, _ calls: BrokerCalls, on lane: BrokerLane,
     window: Window? = nil
   ) {
     let spares = lane.produceSpares
@@ -108,9 +108,11 @@ final class ProduceOperation {
   }
 
   /// Sets everything that `start` and `finish` do not.
-  private func take(_ request: NewswireV1.ProduceRequest, _ caller: Caller, _ calls: BrokerCalls, _ window: Window?) {
+  private func take(
+    _ request: NewswireV1.ProduceRequest, _ caller: consuming Caller, _ calls: BrokerCalls, _ window: Window?
+  ) {
     self.caller = caller
-    self.calls = calls
+    if self.calls !== calls { self.calls = calls }
     self.window = window
     correlationID = request.correlationID
     leaderEpoch = request.leaderEpoch
@@ -326,7 +328,7 @@ final class ProduceOperation {
         forward([Part(self, index, topic)])
       }
     }
-    tellDispatched(caller)
+    if isDispatchAwaited { tellDispatched(caller) }
   }
 
   private func staysHere(_ partition: PartitionIndex, _ topic: ResolvedTopic) -> Bool {
@@ -472,7 +474,7 @@ final class ProduceOperation {
     if parts.count > 1 { parts = [] }
   }
 
-  private func finish(_ result: Result<NewswireV1.ProduceResponse, Refusal>) {
+  private func finish(_ result: consuming Result<NewswireV1.ProduceResponse, Refusal>) {
     guard let caller = caller.take() else { return }
     if let waitingNumber = waitingNumber.take() { lane.stopAwaiting(waitingNumber) }
     writes.removeAll(keepingCapacity: writes.count <= 1)
@@ -506,8 +508,8 @@ extension ProduceOperation: AppendCaller, AwaitedProduce {
 
 extension ProduceOperation {
   /// The response in a stream, where a refusal is a message like any other.
-  private func response(_ result: Result<NewswireV1.ProduceResponse, Refusal>) -> NewswireV1.ProduceResponse {
-    switch result {
+  private func response(_ result: consuming Result<NewswireV1.ProduceResponse, Refusal>) -> NewswireV1.ProduceResponse {
+    switch consume result {
     case .success(let response): return response
     case .failure(let refusal):
       var error = API.ErrorDetail(refusal)

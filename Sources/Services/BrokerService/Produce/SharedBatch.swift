@@ -104,8 +104,7 @@ final class SharedBatch {
     for (call, share) in shares {
       response.narrow(to: share, from: whole.baseOffset, acks, topic)
       calls.metrics.produceTime.observe(waited)
-      call.trailers = trailers
-      call.reply(response)
+      call.reply(response, trailers: trailers)
     }
   }
 
