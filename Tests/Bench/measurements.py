@@ -237,8 +237,10 @@ def consumers(cluster, settings, figures):
 def partitions(cluster, settings, figures):
     # Otherwise, the first run would get the memory that the part before has freed, and the others cold memory.
     warm = ("--warm-memory", size(settings.gigabytes * 2))
-    words = ("produce", "--batch-bytes", "16KiB", "--records", int(settings.gigabytes * 8e5), "--warm-up", 160_000,
+    usual = ("produce", "--batch-bytes", "16KiB", "--records", int(settings.gigabytes * 8e5), "--warm-up", 160_000,
              "--seconds", 10, *warm)
+    # The bound is for the broker, so the producer must not help it: each batch goes to another partition.
+    words = (*usual, "--sticky-bytes", 0)
     few = cluster.bench(*words, "--partitions", 6)
     some = cluster.bench(*words, "--partitions", 100)
     figures.add("batches of 16 KiB over 100 partitions, limit: over 6", some[SPEED], "MB/s", limit=few[SPEED],
@@ -255,6 +257,8 @@ def partitions(cluster, settings, figures):
     read = cluster.bench("consume", "--topic", "bench-10000", "--records", rounds.results[0]["records"], "--warm-up", 0)
     figures.add("consume from 10,000 partitions, cold: throughput", read[SPEED], "MB/s")
     figures.add("consume from 10,000 partitions, cold: client CPU", read[CLIENT_CPU], "s/GB")
+    rounds = in_turns(cluster, settings, (*usual, "--partitions", 6), (*usual, "--topic", "bench-10000"))
+    rounds.add(figures, f"{name}: with longer turns", SPEED, "MB/s", limit_is_own=True)
 
 
 def acknowledgements(cluster, settings, figures):

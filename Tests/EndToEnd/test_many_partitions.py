@@ -112,7 +112,7 @@ def test_idle_logs_write_their_index_entries_and_close_the_files_again(cluster):
     partitions = 600
     cluster.create_topic(TOPIC, partitions, 1)
     load = ("--topic", TOPIC, "--warm-up", "0", "--records", str(20 * partitions))
-    written = cluster.run("bench", "produce", *load, "--record-bytes", "4200", "--batch-bytes", "5KiB")
+    written = cluster.run("bench", "produce", *load, "--record-bytes", "4200", "--batch-bytes", "5KiB", "--sticky-bytes", "0")
     assert written.returncode == 0, written.stderr
 
     def indexes():

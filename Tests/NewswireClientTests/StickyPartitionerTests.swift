@@ -49,6 +49,37 @@ struct StickyPartitionerTests {
     #expect((0..<5).map { _ in partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers) } == [5, 7, 2, 3, 5])
   }
 
+  /// The number of records in each turn, for four partitions, batches of 100 bytes and turns of up to 400.
+  private func turns(ofRecords count: Int, bytes: Int) -> [Int] {
+    var (partitioner, numbers) = (StickyPartitioner(), Numbers())
+    partitioner.update(available: [0, 1, 2, 3])
+    var (turns, before) = ([Int](), Int32?.none)
+    for _ in 0..<count {
+      let chosen = partitioner.partition(forBytes: bytes, batchBytes: 100, turnBytes: 400, using: &numbers)
+      if exchange(&before, with: chosen) == chosen { turns[turns.count - 1] += 1 } else { turns.append(1) }
+    }
+    return turns
+  }
+
+  @Test("turns grow by whole batches up to their limit, once every partition has had one")
+  func growing() {
+    #expect(turns(ofRecords: 78, bytes: 30) == [3, 3, 3, 3, 6, 6, 9, 9, 12, 12, 12])
+  }
+
+  @Test("records that are larger than a batch count with their own size")
+  func large() {
+    #expect(turns(ofRecords: 12, bytes: 150) == [1, 1, 1, 1, 2, 2, 2, 2])
+  }
+
+  @Test("a long turn ends when its partition loses its leader")
+  func leaderLost() {
+    var (partitioner, numbers) = (StickyPartitioner(), Numbers())
+    for partition in 0..<10 as Range<Int32> {
+      partitioner.update(available: [partition])
+      #expect(partitioner.partition(forBytes: 1, batchBytes: 1, turnBytes: 100, using: &numbers) == partition)
+    }
+  }
+
   @Test("the only partition gets everything, and none is chosen where there is none")
   func few() {
     var partitioner = StickyPartitioner()

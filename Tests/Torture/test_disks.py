@@ -241,7 +241,7 @@ def test_logs_that_become_idle_leave_a_full_disk_alone(scratch):
             pytest.skip(f"no file system can be mounted here: {disk.why_not}")
         writer, count = cluster.prepare(), 100
         assert cluster.create_topic("idle", count, 3) is None
-        load = ("--record-bytes", "4200", "--batch-bytes", "5KiB", "--records", str(20 * count))
+        load = ("--record-bytes", "4200", "--batch-bytes", "5KiB", "--sticky-bytes", "0", "--records", str(20 * count))
         cluster.words("bench", "produce", "--topic", "idle", "--warm-up", "0", *load)
         disk.fill()
         writer.write_everywhere(count=3, size=5000)

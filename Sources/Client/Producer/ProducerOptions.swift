@@ -62,6 +62,10 @@ public struct ProducerOptions: Sendable {
   /// The maximum size of a request in bytes. Waiting batches for the same partition are sent together up to this size.
   /// Counts as at least `batchBytes`, and at most 3 MiB.
   public var requestBytes = 1 << 20
+  /// The most that one partition gets of records without a key before the next one's turn, in bytes. A turn is one batch
+  /// until records back up in the buffer. Longer ones then save the brokers disk writes, but spread a burst less evenly.
+  /// With 0, it is always one batch.
+  public var stickyBytes = 512 << 10
   /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies, and half of `bufferBytes`.
   public var recordBytesMax = 1 << 20
   /// The memory for unacknowledged records, in bytes. When it is full, callers wait. Small batches that are copied
@@ -98,9 +102,9 @@ public struct ProducerOptions: Sendable {
     let bytesMax = 3 << 20
     let batch = min(max(batchBytes, 1 << 10), bytesMax)
     return .init(
-      batchBytes: batch, requestBytes: min(max(requestBytes, batch), bytesMax), recordBytesMax: recordBytesMax,
-      linger: max(min(linger, deliveryTimeout / 2), .zero), requestSpan: deliveryTimeout / 10,
-      isCompressed: compression != .none)
+      batchBytes: batch, requestBytes: min(max(requestBytes, batch), bytesMax), stickyBytes: max(stickyBytes, 0),
+      recordBytesMax: recordBytesMax, linger: max(min(linger, deliveryTimeout / 2), .zero),
+      requestSpan: deliveryTimeout / 10, isCompressed: compression != .none)
   }
 
   /// The limit on bytes in flight to one broker once there are more than `requestsInFlight` requests.

@@ -258,6 +258,23 @@ struct RecordAccumulatorTests {
     #expect((slots.count * (bytes + 12)) > (16 << 10) - RecordBatchHeader.byteCount)
   }
 
+  @Test(
+    "with more partitions than waiting batches, only a backlog makes batches share requests, unless that is turned off",
+    arguments: [(4000, true, 4), (4000, false, 1), (0, true, 1)])
+  func longTurns(stickyBytes: Int, isBackedUp: Bool, batchesCount: Int) {
+    let rig = Rig { $0.stickyBytes = stickyBytes }
+    rig.accumulator.update(topic: "t", rig.id, partitionCount: 500, available: [])
+    let value = String(repeating: "v", count: 900)
+    var (waiting, counts) = ([Slot](), [Int]())
+    for _ in 0..<5000 {
+      rig.append(value, partition: nil)
+      waiting += rig.accumulator.collect(now: rig.now, isFlushing: true).ready
+      guard waiting.count > (isBackedUp ? 100 : 2) else { continue }
+      counts.append(rig.accumulator.take(waiting.removeFirst())?.batches.count ?? 0)
+    }
+    #expect(Set(counts.suffix(100)) == [batchesCount])
+  }
+
   @Test("partitions without a leader get no records that may go elsewhere")
   func availability() {
     let rig = Rig()

@@ -13,6 +13,8 @@ struct RecordAccumulator {
     var batchBytes = 128 << 10
     /// The maximum size of a request in bytes. A single larger batch is still sent.
     var requestBytes = 1 << 20
+    /// The most that a partition gets of records without a key in one turn, if that is more than a batch.
+    var stickyBytes = 512 << 10
     /// The maximum size of a record in bytes.
     var recordBytesMax = 1 << 20
     /// How long a batch waits for more records.
@@ -56,6 +58,9 @@ struct RecordAccumulator {
     /// The limits for its batches, which its brokers may have lowered.
     var limits: Limits
   }
+
+  /// A backlog of records without a key is spread over at least so many turns, which keeps all brokers busy.
+  private static let turnsInBacklogMin = 64
 
   let limits: Limits
   private let pool: BufferPool
@@ -172,7 +177,7 @@ struct RecordAccumulator {
     return topics[topic].sticky.partition(
       forBytes: sizeMax - RecordBatchBuilder.usualSlackBytes,
       batchBytes: topics[topic].limits.batchBytes - RecordBatchHeader.byteCount,
-      using: &generator)
+      turnBytes: min(limits.stickyBytes, pool.outstandingBytes / Self.turnsInBacklogMin), using: &generator)
   }
 
   /// Tracks a batch that was opened or sealed. Returns true if the sender must be woken.

@@ -108,7 +108,8 @@ struct BenchOptions: Sendable {
     /// Leaves out the options for several producers, and for those that wait.
     var ofOneProducer: [any CommandLineOption] {
       ofCalls + [
-        keyedFlag, linger, ProducerChoices.compression, ProducerChoices.batchBytes, ProducerChoices.idempotence,
+        keyedFlag, linger, ProducerChoices.compression, ProducerChoices.batchBytes, ProducerChoices.stickyBytes,
+        ProducerChoices.idempotence,
       ]
     }
 
@@ -205,6 +206,7 @@ struct BenchOptions: Sendable {
       .init(name: "producers", value: JSON(producers)),
       .init(name: "clients", value: JSON(clients)),
       .init(name: "acks", value: .string(acks)), .init(name: "batch_bytes", value: JSON(producing.batchBytes)),
+      .init(name: "sticky_bytes", value: JSON(producing.stickyBytes)),
       .init(name: "linger_ms", value: JSON(producing.linger.seconds * 1e3)),
       .init(name: "compression", value: .string(producing.compression.rawValue)),
       .init(name: "idempotence", value: .bool(producing.isIdempotent)), .init(name: "warm_up", value: JSON(warmUp)),

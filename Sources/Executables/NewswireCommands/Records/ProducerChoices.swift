@@ -10,6 +10,9 @@ enum ProducerChoices {
     "compression", .choice, default: "none", help: "compression of batches")
   static let batchBytes = CommandOption(
     "batch-bytes", .size(1 << 10...(3 << 20)), default: "128KiB", help: "maximum size of a batch")
+  static let stickyBytes = CommandOption(
+    "sticky-bytes", .size(0...(1 << 30)), default: "512KiB",
+    help: "under a backlog, the most records without a key for one partition at a time; 0: one batch")
   static let linger = CommandOption(
     "linger", .duration(.zero ... .seconds(60)), default: "5ms",
     help: "how long a record waits for others to join its batch")
@@ -20,7 +23,7 @@ enum ProducerChoices {
     "idempotence", .choice, default: "on",
     help: "on: retries never write a record twice; off: a lost answer can cause duplicates")
 
-  static let all: [any CommandLineOption] = [acks, compression, batchBytes, linger, idempotence]
+  static let all: [any CommandLineOption] = [acks, compression, batchBytes, stickyBytes, linger, idempotence]
 
   static func options(_ arguments: Arguments) -> ProducerOptions {
     var options = ProducerOptions()
@@ -29,6 +32,7 @@ enum ProducerChoices {
     options.isIdempotent = arguments.value(idempotence) == .on
     options.batchBytes = arguments.value(batchBytes)
     options.requestBytes = max(options.requestBytes, options.batchBytes)
+    options.stickyBytes = arguments.value(stickyBytes)
     options.linger = arguments.value(linger)
     return options
   }
