@@ -8,8 +8,8 @@ public struct ConsumerOptions: Sendable {
   public var bufferBytes = 16 << 20
   /// Whether to verify the batches' checksums.
   public var checksChecksums = true
-  /// Called when a partition lacks the records before the reader's position, as after an unclean election. Reading goes
-  /// back to `offset`, unless the policy is to fail. It runs on the client's event loop, and must not block.
+  /// Called when reading goes back to `offset` because a partition lacks the records before the reader's position, as after
+  /// an unclean election; never if the policy is to fail. It runs on the client's event loop, and must not block.
   public var onRewind: (@Sendable (TopicPartition, _ offset: Int64) -> Void)?
 
   /// Creates the default options.

@@ -300,8 +300,8 @@ struct FetchPlan {
   /// An unclean election has lost records that were read, from `end` on. Others have their offsets now.
   private mutating func diverged(_ partition: TopicPartition, at end: Int64) {
     entries[partition] = Entry(position: .offset(end))
-    pendingEffects.append(.cut(partition, at: end))
-    guard resetPolicy == .fail else { return }
+    guard resetPolicy == .fail else { return pendingEffects.append(.cut(partition, at: end)) }
+    // Without a cut, a group's offset stays where it is, and its next member fails too.
     entries[partition]!.reading = .ended
     let message =
       "partition \(partition) has lost records that were read, and has others from offset \(end) on: read from there"

@@ -1,6 +1,8 @@
 /// How a group member reads and commits.
 public struct GroupConsumerOptions: Sendable {
   /// Where to start a partition for which the group has no committed offset, or whose offset is outside the log.
+  ///
+  /// With `fail`, records that the group has read and the partition has lost fail every member until the offset is reset.
   public var resetPolicy = ResetPolicy.earliest
   /// How often to commit processed records automatically; nil to commit only when you call `commit`.
   ///

@@ -19,6 +19,9 @@ final class GroupSession {
     /// The cuts of the log that this offset takes into account, by their ends.
     var cutEnds: [Int64] = []
 
+    /// The latest epoch that it names.
+    var latestEpoch: Int32? { leaderEpoch ?? writtenIn.last?.leaderEpoch }
+
     /// The offset in the log as its reader knows it by now. One that is lost would make the next member skip the
     /// records that replace it.
     func adjusted(to token: PartitionProgress) -> Offset {
@@ -35,7 +38,7 @@ final class GroupSession {
   private static let readerPatience: Duration = .seconds(1)
   /// How long it usually takes to learn where a partition ends.
   private static let startPause: Duration = .milliseconds(200)
-  /// How long to wait before looking up missing partitions again.
+  /// How long to wait before looking up missing partitions or epochs again.
   private static let unknownPause: Duration = .seconds(1)
 
   typealias Done = @Sendable (Result<Void, NewswireError>) -> Void
@@ -285,27 +288,31 @@ final class GroupSession {
     partitions.reduce(into: [:]) { $0[$1] = progress[$1] }
   }
 
-  /// Fetches the committed offsets and starts reading there.
-  private func begin(_ tokens: [TopicPartition: PartitionProgress]) {
+  /// Fetches the committed offsets and starts reading there. The first attempt gives the metadata time to catch up
+  /// with their epochs.
+  private func begin(_ tokens: [TopicPartition: PartitionProgress], isFirstAttempt: Bool = true) {
     let me = LoopBound(self, on: loop)
     commits.fetch(tokens.keys.sorted()) { result in
       let session = me.value
       switch result {
       case .success(let fetched):
-        session.read(tokens.filter { !fetched.unknown.contains($0.key) }, from: fetched.offsets)
-        session.beginLater(tokens.filter { fetched.unknown.contains($0.key) })
+        let ahead = fetched.offsets.filter { isFirstAttempt && session.isAheadOfMetadata($1, of: $0) }.keys
+        for topic in Set(ahead.map(\.topic)) { session.link.refresh(topic) }
+        let later = fetched.unknown.union(ahead)
+        session.read(tokens.filter { !later.contains($0.key) }, from: fetched.offsets)
+        session.beginLater(tokens.filter { later.contains($0.key) }, isFirstAttempt: isFirstAttempt && ahead.isEmpty)
       case .failure(let error): session.queue.finish(error)
       }
     }
   }
 
-  /// Retries partitions that do not exist. Usually their topic was just deleted, and the group will take them away.
-  private func beginLater(_ tokens: [TopicPartition: PartitionProgress]) {
+  /// Tries again. If partitions do not exist, usually their topic was just deleted, and the group will take them away.
+  private func beginLater(_ tokens: [TopicPartition: PartitionProgress], isFirstAttempt: Bool) {
     guard !tokens.isEmpty else { return }
     loop.schedule(after: Self.unknownPause) { [weak self] in
       guard let self, !isLeaving, !isOver else { return }
       let left = tokens.filter { self.progress[$0.key] === $0.value && !$0.value.isRevoked }
-      if !left.isEmpty { begin(left) }
+      if !left.isEmpty { begin(left, isFirstAttempt: isFirstAttempt) }
     }
   }
 
@@ -346,12 +353,15 @@ final class GroupSession {
   private func start(of partition: TopicPartition, at committed: Offset) -> FetchPlan.Start {
     var start = FetchPlan.Start(partition: partition, position: .offset(committed.next))
     // Any client may have committed the epoch. A broker would wait for one that has not begun.
-    if let epoch = committed.leaderEpoch ?? committed.writtenIn.last?.leaderEpoch, epoch >= 0,
-      epoch <= link.cache.state(of: partition)?.leaderEpoch ?? -1
-    {
+    if let epoch = committed.latestEpoch, epoch >= 0, !isAheadOfMetadata(committed, of: partition) {
       (start.leaderEpoch, start.epochs) = (epoch, committed.writtenIn)
     }
     return start
+  }
+
+  /// True if the offset was committed with an epoch that is not known to have begun.
+  private func isAheadOfMetadata(_ committed: Offset, of partition: TopicPartition) -> Bool {
+    committed.latestEpoch ?? -1 > link.cache.state(of: partition)?.leaderEpoch ?? -1
   }
 
   /// True if the partition was created after the member joined, so that all its records are later ones.

@@ -59,6 +59,7 @@ final class FakeCluster: Sendable {
     var inFlightMost = 0
     /// The answers to these are lost.
     var resetCalls = 0
+    var offsetFetches = 0
     var consumeOpened = 0
     /// How many of those asked for batches to be verified anew.
     var consumeChecked = 0

@@ -18,6 +18,8 @@ struct FakeGroup: Sendable {
   var members: [String: Member] = [:]
   var epoch: Int32 = 0
   var committed: [TopicPartition: Int64] = [:]
+  /// The leader epoch that is given out with every committed offset.
+  var committedEpoch: Int32?
   /// All commits, in order.
   var commits: [(member: String, offsets: [TopicPartition: Int64])] = []
   /// Partitions that two members owned at the same time; must stay empty.
@@ -66,7 +68,10 @@ extension FakeCluster {
       return .init(offsets: request.offsets.map { .init(topic: $0.topic, partition: $0.partition) })
     }
     router.unary(NewswireV1.GroupCoordinator.fetchOffsets) { [self] request, _ in
-      let group = state.withLock { $0.groups[request.group] }
+      let group = state.withLock { state in
+        state.offsetFetches += 1
+        return state.groups[request.group]
+      }
       var answer = NewswireV1.FetchOffsetsResponse()
       for topic in request.topics {
         for partition in topic.partitions {
@@ -75,6 +80,7 @@ extension FakeCluster {
             offset.error = .init(reason: ErrorReason.unknownTopic.rawValue, message: "it is gone")
           } else {
             offset.offset = group?.committed[TopicPartition(topic.topic, partition)]
+            offset.leaderEpoch = group?.committedEpoch
           }
           answer.offsets.append(offset)
         }

@@ -41,11 +41,10 @@ struct FetchPlanTests {
     let fenced = NewswireError(.fencedLeaderEpoch, "epoch 3 ended earlier", metadata: ["end_offset": "5"])
     plan.streamEnded(2, error: fenced, now: .ms(0), using: &random)
     let effects = plan.plan(now: .ms(0)) { _ in 2 }
-    #expect(effects.count == 2 && effects.first == .cut(a, at: 5))
-    if case .failed(a, let error) = effects.last {
-      #expect(policy == .fail && error.reason == .offsetOutOfRange)
+    if case .failed(a, let error) = effects.first {
+      #expect(policy == .fail && effects.count == 1 && error.reason == .offsetOutOfRange)
     } else {
-      #expect(policy == .latest && effects.last == .open(3, leader: 2, [start(a, .offset(5))]))
+      #expect(policy == .latest && effects == [.cut(a, at: 5), .open(3, leader: 2, [start(a, .offset(5))])])
     }
   }
 
@@ -153,12 +152,12 @@ struct FetchPlanTests {
   }
 
   @Test(
-    "an offset outside the log",
+    "an offset outside the log is given up, and its epochs with it",
     arguments: [(ResetPolicy.earliest, StartPosition.beginning), (.latest, .end)])
   func reset(policy: ResetPolicy, position: StartPosition) {
     var plan = FetchPlan(resetPolicy: policy)
     var random = random
-    plan.assign([start(a, .offset(5))])
+    plan.assign([.init(partition: a, position: .offset(5), leaderEpoch: 1, epochs: [.init(leaderEpoch: 1)])])
     _ = plan.plan(now: .ms(0)) { _ in 1 }
     plan.streamEnded(1, error: error(.offsetOutOfRange), now: .ms(0), using: &random)
     #expect(plan.plan(now: .ms(100)) { _ in 1 } == [.open(2, leader: 1, [start(a, position)])])
