@@ -45,7 +45,7 @@ def consume(cluster, topic, number, **position):
 
 
 def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
-    older, newer = [f"older {n}" for n in range(10)], [f"newer {n}" for n in range(5)]
+    older, newer = [f"older {n}" for n in range(10)], [f"newer {n:0600}" for n in range(5)]
     trio.create_topic(name, on=[1, 2], **{"min.insync.replicas": "1"})
     produce_lines(trio, name, ["common"])
     suspend(trio.pid("broker-2"))
@@ -59,7 +59,8 @@ def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
     # There is no record yet after which a member would commit.
     done = trio.run(*early, "--until-end")
     assert (done.returncode, done.stdout) == (0, b"") and b"Going on at offset 1" in done.stderr, done
-    producer = trio.begin("produce", name)
+    # A batch for each record, and all of them in one request.
+    producer = trio.begin("produce", name, "--batch-bytes", "1KiB")
     producer.stdin.write("\n".join(newer).encode() + b"\n")
     producer.stdin.flush()
     consumer = trio.begin("consume", name, "--from", "beginning")
@@ -87,7 +88,7 @@ def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
     assert consumer.returncode == 1 and b"has others from offset 1 on" in complaint, complaint
     assert command(trio, *member, "--until-end").splitlines() == older
     _, complaint = producer.communicate(b"later\n", timeout=60)
-    assert producer.returncode == 1 and b"has lost records that were acknowledged" in complaint, complaint
+    assert producer.returncode == 1 and b"were acknowledged, from offset 1 up to 6" in complaint, complaint
 
 
 def commit(cluster, topic, **position):

@@ -87,6 +87,11 @@ struct ProduceScheduler {
     windows[slot][number]?.attempts ?? 0
   }
 
+  /// True if an earlier attempt may have written the request, because its answer was lost.
+  func mayBeWritten(_ slot: Slot, _ number: ProduceWindow.Number) -> Bool {
+    requests(of: slot).contains { $0.number == number && $0.mayBeWritten }
+  }
+
   // MARK: Whose turn it is
 
   /// The partition has more records to send, and `leader` leads it.

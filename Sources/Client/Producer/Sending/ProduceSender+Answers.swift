@@ -55,7 +55,17 @@ extension ProduceSender {
         topic: request.partition.topic, partition: request.partition.partition,
         offset: offset, leaderEpoch: answer?.leaderEpoch ?? 0,
         replicas: answer?.replicas ?? 0, replicasSynced: answer?.replicasSynced ?? 0))
-    noteAcknowledged(request.run, topicID, offset, answer)
+    noteAcknowledged(request.run, topicID, offset, answer, inItsEpoch: recordsInLastEpoch(of: request, turn))
+  }
+
+  /// How many of a request's last records are known to have been written in the epoch that its answer names. That is
+  /// the epoch of the last batch, and an earlier leader may have written the others.
+  private func recordsInLastEpoch(of request: Request, _ turn: ProduceScheduler.Turn) -> Int {
+    let batches = request.run.batches
+    guard batches.count > 1, request.wasForwarded || scheduler.mayBeWritten(turn.slot, turn.number) else {
+      return Int(request.run.recordsCount)
+    }
+    return Int(batches[batches.count - 1].writer.recordsCount)
   }
 
   private func failed(_ turn: ProduceScheduler.Turn, _ error: NewswireError) {
@@ -221,8 +231,7 @@ extension ProduceSender {
     // A producer that stops passes on the error of other records, whose topic may be another one.
     let isDeleted =
       error.reason == .unknownTopic && (failure == nil || link.cache.topics[partition(of: slot).topic] == nil)
-    guard !error.leavesOutcomeUnknown, error.reason != .closed, !isDeleted,
-      scheduler.requests(of: slot).contains(where: { $0.number == number && $0.mayBeWritten })
+    guard !error.leavesOutcomeUnknown, error.reason != .closed, !isDeleted, scheduler.mayBeWritten(slot, number)
     else { return error }
     return unknownOutcome(slot, error)
   }

@@ -49,7 +49,8 @@ extension ProduceSender {
   }
 
   func noteAcknowledged(
-    _ run: ProduceRun, _ topicID: [UInt8], _ offset: Int64?, _ answer: NewswireV1.ProducedPartition?
+    _ run: ProduceRun, _ topicID: [UInt8], _ offset: Int64?, _ answer: NewswireV1.ProducedPartition?,
+    inItsEpoch recordsCount: Int
   ) {
     guard let offset, let answer else {
       acknowledged[run.slot]?.isLast = false
@@ -57,9 +58,9 @@ extension ProduceSender {
     }
     var end = AcknowledgedEnd(
       topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
-    // The epoch is that of the last batch: an earlier leader may have written the others. Of deleted ones, it is a guess.
-    let lastBatchStart = end.offset - Int64(run.batches[run.batches.count - 1].writer.recordsCount)
-    if lastBatchStart >= answer.logStartOffset { end.epochStart = lastBatchStart }
+    // For duplicates of deleted records, the answer's epoch is a guess.
+    let epochStart = end.offset - Int64(recordsCount)
+    if epochStart >= answer.logStartOffset { end.epochStart = epochStart }
     if let known = acknowledged[run.slot], known.topicID == topicID {
       guard known.offset < end.offset else { return }
       if known.leaderEpoch == end.leaderEpoch { end.epochStart = known.epochStart ?? end.epochStart }

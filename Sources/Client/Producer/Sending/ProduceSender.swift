@@ -15,6 +15,8 @@ final class ProduceSender {
     let run: ProduceRun
     let partition: TopicPartition
     var bytes: ByteSlice
+    /// True if it was last sent through another broker, which may have tried several leaders.
+    var wasForwarded = false
     /// The outcome, kept until all earlier requests have been reported.
     var result: Result<RecordMetadata, NewswireError>?
 
@@ -343,6 +345,7 @@ final class ProduceSender {
       topic: request.partition.topic, partition: request.partition.partition, acks: acks,
       timeout: .init(timeout), batches: .bytes(request.bytes))
     let route = link.route(to: turn.broker)
+    request.wasForwarded = !route.isDirect
     let attempt = scheduler.attempts(turn.slot, turn.number)
     if route.isDirect, options.repeatsSafely, SharedProduceStream.suits(request.bytes),
       let stream = link.produceStream(to: turn.broker, on: route.channel)

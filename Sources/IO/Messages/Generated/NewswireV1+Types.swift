@@ -144,10 +144,13 @@ extension NewswireV1 {
   /// position were written: each goes on until the next one begins. A reader keeps the list that it was given last, and
   /// names it when it reads on or commits an offset. If an unclean election has replaced any of those records, the partition
   /// fails for good with FENCED_LEADER_EPOCH. The metadata `end_offset` then tells from where on they are lost. The list
-  /// belongs to one topic, not to a later one with the same name: name the `topic_id` with it.
+  /// belongs to one topic, not to a later one with the same name: name the `topic_id` with it. And it holds only up to the
+  /// `next_offset` that was received last: after skipping forward, leave it out, and `leader_epoch` too.
   ///
   /// A producer checks its acknowledged records likewise: it calls Consume with `until_end` from the offset after the last
-  /// of them. The only entry of `epochs` has that record's offset, and the `leader_epoch` of its acknowledgement.
+  /// of them. The only entry of `epochs` has the `leader_epoch` of that record's acknowledgement, and the first offset that
+  /// was acknowledged with it. Of a request that was retried or forwarded, only the last record counts. If `end_offset` is
+  /// that entry's offset, earlier records may be lost too.
   public struct EpochStart: Message {
     /// The leader epoch.
     public var leaderEpoch: Int32 = 0
