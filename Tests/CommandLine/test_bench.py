@@ -190,6 +190,7 @@ def test_the_limit_of_a_latency_is_a_synced_round_trip(newswire, tmp_path):
 
 def test_two_reports_are_compared(newswire, tmp_path):
     before = report(newswire, "calls", "--records", 500, "--call", "empty")
+    assert not {"batch_bytes", "sticky_bytes"} & before["settings"].keys()
     before["results"][0]["records_per_second"] *= 1_000_000
     before["settings"]["under_way"] = 1
     file = tmp_path / "before.json"

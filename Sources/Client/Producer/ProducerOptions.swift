@@ -64,7 +64,7 @@ public struct ProducerOptions: Sendable {
   public var requestBytes = 1 << 20
   /// The most that one partition gets of records without a key before the next one's turn, in bytes. A turn is one batch
   /// until records back up in the buffer. Longer ones then save the brokers disk writes, but spread a burst less evenly.
-  /// With 0, it is always one batch.
+  /// They take at most a 64th of the buffer that is in use. With 0, a turn is always one batch.
   public var stickyBytes = 512 << 10
   /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies, and half of `bufferBytes`.
   public var recordBytesMax = 1 << 20

@@ -59,7 +59,8 @@ struct RecordAccumulator {
     var limits: Limits
   }
 
-  /// A backlog of records without a key is spread over at least so many turns, which keeps all brokers busy.
+  /// The memory in use, whatever it holds, counts as the backlog. It has room for so many turns of records without a key,
+  /// which keeps all brokers busy.
   private static let turnsInBacklogMin = 64
 
   let limits: Limits

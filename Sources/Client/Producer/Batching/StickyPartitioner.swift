@@ -5,7 +5,7 @@
 /// saves a broker disk writes, because file systems store the metadata of neighbouring logs together.
 ///
 /// A turn can be made longer, so that its batches share a request and a write to disk. It exceeds one batch by no more
-/// than each partition has had on average, so that a new producer soon reaches them all.
+/// than each partition has been offered on average, so that a new producer soon reaches them all.
 struct StickyPartitioner {
   /// The partitions that have a leader, in ascending order; all partitions if none has one.
   private(set) var available: [Int32] = []

@@ -59,7 +59,7 @@ enum CallsCommand {
         }
       }
       // Its requests are single records without numbers.
-      let ofProducers = ["batch_bytes", "linger_ms", "compression", "idempotence"]
+      let ofProducers = ["batch_bytes", "sticky_bytes", "linger_ms", "compression", "idempotence"]
       let settings =
         options.settings.filter { !ofProducers.contains($0.name) } + [
           .init(name: "call", value: .string(arguments.value(kind).rawValue)),

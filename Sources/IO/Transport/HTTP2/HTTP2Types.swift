@@ -79,7 +79,7 @@ extension HTTP2StreamHandler {
 
 /// The owner of a session: transfers its data and receives events that concern the whole connection.
 protocol HTTP2SessionDelegate: AnyObject {
-  /// There is output for `fill` to write.
+  /// There is output for `fill` to write. This is not said again until `fill` has been called.
   func sessionNeedsFlush()
   /// Server: a request's headers are complete. Must set the stream's handler.
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock)
