@@ -30,9 +30,11 @@ def test_a_fast_writer_does_not_queue_behind_slow_ones(tmp_path):
     request = broker.ProduceRequest(topic="written", records=[types.Record(value=bytes(100_000))])
     with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster, contextlib.ExitStack() as stack:
         cluster.create_topic("written")
-        peers = [stack.enter_context(Peer(cluster)) for _ in range(160)]
-        for peer in peers:
-            peer.begin()
+        peers = []
+        for _ in range(160):
+            peers.append(stack.enter_context(Peer(cluster)))
+            # At once: on a busy machine, connecting the others outlasts the time that the broker gives a handshake.
+            peers[-1].begin()
         stalled, slow = peers[:10], peers[10:]
         for peer in stalled:
             begin_request(peer, 1, 4_000_000)
