@@ -88,7 +88,7 @@ def test_records_that_older_ones_replace_are_known_to_be_lost(trio, name):
     assert consumer.returncode == 1 and b"has others from offset 1 on" in complaint, complaint
     assert command(trio, *member, "--until-end").splitlines() == older
     _, complaint = producer.communicate(b"later\n", timeout=60)
-    assert producer.returncode == 1 and b"were acknowledged, from offset 1 up to 6" in complaint, complaint
+    assert producer.returncode == 1 and b"has lost records that were acknowledged, from offset 1 up to 6" in complaint, complaint
 
 
 def commit(cluster, topic, **position):
