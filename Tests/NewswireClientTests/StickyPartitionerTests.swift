@@ -20,9 +20,11 @@ struct StickyPartitionerTests {
     partitioner.update(available: [2, 5, 7])
     var before: Int32?
     for _ in 0..<100 {
-      let chosen = try #require(partitioner.partition(forBytes: 30, batchBytes: 100, using: &numbers))
+      let chosen = try #require(partitioner.partition(forBytes: 30, batchBytes: 100, turnBytes: 0, using: &numbers))
       #expect(chosen != before)
-      for _ in 0..<2 { #expect(partitioner.partition(forBytes: 30, batchBytes: 100, using: &numbers) == chosen) }
+      for _ in 0..<2 {
+        #expect(partitioner.partition(forBytes: 30, batchBytes: 100, turnBytes: 0, using: &numbers) == chosen)
+      }
       before = chosen
     }
   }
@@ -34,7 +36,7 @@ struct StickyPartitionerTests {
     partitioner.update(available: Array(0..<10))
     var counts = [Int](repeating: 0, count: 10)
     for _ in 0..<10_000 {
-      counts[Int(try #require(partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers)))] += 1
+      counts[Int(try #require(partitioner.partition(forBytes: 1, batchBytes: 1, turnBytes: 0, using: &numbers)))] += 1
     }
     #expect(counts.allSatisfy { (850...1150).contains($0) }, "\(counts)")
   }
@@ -44,9 +46,12 @@ struct StickyPartitionerTests {
     var partitioner = StickyPartitioner()
     var numbers = Numbers()
     partitioner.update(available: [5])
-    #expect(partitioner.partition(forBytes: 1, batchBytes: 2, using: &numbers) == 5)
+    #expect(partitioner.partition(forBytes: 1, batchBytes: 2, turnBytes: 0, using: &numbers) == 5)
     partitioner.update(available: [2, 3, 5, 7])
-    #expect((0..<5).map { _ in partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers) } == [5, 7, 2, 3, 5])
+    #expect(
+      (0..<5).map { _ in partitioner.partition(forBytes: 1, batchBytes: 1, turnBytes: 0, using: &numbers) } == [
+        5, 7, 2, 3, 5,
+      ])
   }
 
   /// The number of records in each turn, for four partitions, batches of 100 bytes and turns of up to 400.
@@ -84,10 +89,10 @@ struct StickyPartitionerTests {
   func few() {
     var partitioner = StickyPartitioner()
     var numbers = Numbers()
-    #expect(partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers) == nil)
+    #expect(partitioner.partition(forBytes: 1, batchBytes: 1, turnBytes: 0, using: &numbers) == nil)
     partitioner.update(available: [3])
-    for _ in 0..<3 { #expect(partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers) == 3) }
+    for _ in 0..<3 { #expect(partitioner.partition(forBytes: 1, batchBytes: 1, turnBytes: 0, using: &numbers) == 3) }
     partitioner.update(available: [4])
-    #expect(partitioner.partition(forBytes: 1, batchBytes: 1, using: &numbers) == 4)
+    #expect(partitioner.partition(forBytes: 1, batchBytes: 1, turnBytes: 0, using: &numbers) == 4)
   }
 }

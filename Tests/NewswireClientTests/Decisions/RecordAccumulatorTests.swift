@@ -398,6 +398,24 @@ struct RecordAccumulatorTests {
     #expect(try numbers(first, 2).first == .max - 1)
   }
 
+  @Test("a record that is refused for lack of memory does not use up a partition's turn", arguments: [400, 3000])
+  func refusedInTurn(bytes: Int) {
+    let value = String(repeating: "x", count: bytes)
+    func slots(afterRefusals refusals: Int) -> [Int] {
+      let rig = Rig { $0.stickyBytes = 0 }
+      func slot(_ partition: Int32? = nil) -> Int? {
+        if case .appended(let slot, _, _) = rig.append(value, partition: partition) { Int(slot) } else { nil }
+      }
+      while slot() != nil {}
+      for _ in 0..<refusals { #expect(slot() == nil) }
+      for slot in 0..<3 { while rig.accumulator.take(.init(slot)) != nil {} }
+      return (0..<6).compactMap { _ in slot() }
+    }
+    let expected = slots(afterRefusals: 0)
+    #expect(expected.count == 6)
+    for refusals in 1...4 { #expect(slots(afterRefusals: refusals) == expected) }
+  }
+
   @Test("a record that is larger than a batch needs no more free memory than the small ones that it competes with")
   func largeAmongSmall() {
     let rig = Rig()

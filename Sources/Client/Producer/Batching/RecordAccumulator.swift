@@ -155,6 +155,7 @@ struct RecordAccumulator {
       let wakes = listenTo(slot, isReady: appended == .addedAndSealed || limits.linger == .zero)
       return .appended(slot: slot, number: number, wakesSender: wakes)
     case .noMemory:
+      if partition == nil, key == nil { topics[index].sticky.giveBack(bytes: Self.usualBytes(sizeMax)) }
       if queues[slot].isReady { list(slot) }
       hasRefused = true
       return .full(wakesSender: wake())
@@ -176,10 +177,13 @@ struct RecordAccumulator {
     let count = topics[topic].partitionCount
     if let key, count > 0 { return Model.partition(forKey: key, partitionCount: Int32(count)).rawValue }
     return topics[topic].sticky.partition(
-      forBytes: sizeMax - RecordBatchBuilder.usualSlackBytes,
+      forBytes: Self.usualBytes(sizeMax),
       batchBytes: topics[topic].limits.batchBytes - RecordBatchHeader.byteCount,
       turnBytes: min(limits.stickyBytes, pool.outstandingBytes / Self.turnsInBacklogMin), using: &generator)
   }
+
+  /// What a record of at most `sizeMax` bytes is likely to take.
+  private static func usualBytes(_ sizeMax: Int) -> Int { sizeMax - RecordBatchBuilder.usualSlackBytes }
 
   /// Tracks a batch that was opened or sealed. Returns true if the sender must be woken.
   private mutating func listenTo(_ slot: Slot, isReady: Bool) -> Bool {

@@ -27,7 +27,7 @@ struct StickyPartitioner {
   /// The partition for a record of `bytes`, where a batch has room for `batchBytes` of them; nil if there are no partitions.
   /// `turnBytes` is evaluated only when a turn begins.
   mutating func partition(
-    forBytes bytes: Int, batchBytes: Int, turnBytes: @autoclosure () -> Int = 0,
+    forBytes bytes: Int, batchBytes: Int, turnBytes: @autoclosure () -> Int,
     using generator: inout some RandomNumberGenerator
   ) -> Int32? {
     if let current, bytesLeft >= bytes {
@@ -42,7 +42,10 @@ struct StickyPartitioner {
     }
     turnBytesLeft -= size
     totalBytes += size
-    bytesLeft = batchBytes - bytes
+    bytesLeft = size - bytes
     return current.map { available[$0] }
   }
+
+  /// Takes back the last choice, as its record was refused. Otherwise every attempt would leave a batch emptier.
+  mutating func giveBack(bytes: Int) { bytesLeft += bytes }
 }
