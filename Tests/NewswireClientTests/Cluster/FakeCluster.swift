@@ -17,6 +17,8 @@ final class FakeCluster: Sendable {
     case loseAnswer
     /// Appends, but the answer is lost, and the state of all producers too.
     case loseAnswerAndProducers
+    /// Appends the first batch alone, and then begins a new leader epoch without answering.
+    case resignAfterFirstBatch
     /// Appends, and then ends the call with this code.
     case endCall(StatusCode)
     case delay(Duration)

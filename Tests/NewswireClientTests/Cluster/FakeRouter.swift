@@ -134,7 +134,14 @@ extension FakeCluster {
     if case .refuse(let reason)? = fault { throw refusal(reason) }
     if case .delay(let delay)? = fault { try await Task.sleep(for: delay) }
     try checkLeader(request.topic, partition, at: id, context)
-    var (base, count) = try append(request.topic, partition, request.batches.slice?.array ?? [])
+    let batches = request.batches.slice?.array ?? []
+    if case .resignAfterFirstBatch? = fault {
+      let first = try batches.withUnsafeBytes { try RecordBatchSequence.split($0, countMax: 1000)[0] }
+      _ = try append(request.topic, partition, Array(batches[first]))
+      lead(request.topic, partition, by: id)
+      throw Status(.unavailable, "the leader has resigned")
+    }
+    var (base, count) = try append(request.topic, partition, batches)
     switch fault {
     case .loseAnswerAndProducers?:
       state.withLock { $0.topics[request.topic]!.logs[partition].producers = [:] }
@@ -198,8 +205,14 @@ extension FakeCluster {
     }
   }
 
-  /// Refuses a start behind records that a later leader has replaced.
+  /// Refuses a start behind records that those of an earlier or a later leader have replaced.
   private func checkEpoch(of asked: NewswireV1.ConsumePartition, in log: Log) throws {
+    for known in asked.epochs {
+      guard let batch = log.batches.first(where: { $0.end > known.startOffset }),
+        Int32(batch.bytes[15]) < known.leaderEpoch
+      else { continue }
+      throw refusal(.fencedLeaderEpoch, ["end_offset": "\(known.startOffset)"])
+    }
     guard case .offset(let offset)? = asked.start, let epoch = asked.leaderEpoch,
       let later = log.batches.first(where: { Int32($0.bytes[15]) > epoch }), later.base < offset
     else { return }

@@ -106,6 +106,18 @@ struct GroupCommitTests {
     await rig.stop()
   }
 
+  @Test("a record that another consumer has read is committed like its offset")
+  func foreignRecord() async throws {
+    let rig = try await Rig()
+    try await rig.write(2)
+    let record = try #require(try await rig.client.consumer().records("t").first { $0.offset == 31 })
+    try await rig.member.commit(through: record)
+    #expect(rig.committed == 32)
+    try await rig.member.commit()
+    #expect(rig.committed == 32)
+    await rig.stop()
+  }
+
   @Test("any number of commits can wait behind one that makes them unnecessary")
   func backlog() async throws {
     let rig = try await Rig()

@@ -57,6 +57,22 @@ struct ProducerFailureTests {
     }
   }
 
+  @Test("batches that an earlier leader wrote are not taken for lost when the next one has finished their request")
+  func requestAcrossLeaders() async throws {
+    try await withProducer(with: { ($0.batchBytes, $0.requestsInFlight) = (1024, 1) }) { cluster, producer, _ in
+      cluster.state.withLock { $0.faults = [.delay(.seconds(1)), .resignAfterFirstBatch] }
+      try await producer.enqueue(record("holds up the others"))
+      while cluster.state.withLock({ $0.faults.count }) == 2 { try await Task.sleep(for: .milliseconds(2)) }
+      for _ in 0..<3 { try await producer.enqueue(record(String(repeating: "x", count: 1024))) }
+      try await producer.flush()
+      // A leader that has forgotten the producer makes it check the log.
+      cluster.state.withLock { $0.topics["t"]!.logs[0].producers = [:] }
+      #expect(try await producer.send(record("last")).offset == 5)
+      #expect(cluster.state.withLock { $0.consumeOpened } == 1)
+      try await producer.close()
+    }
+  }
+
   @Test("every flush that waits while a record fails tells of it")
   func twoFlushes() async throws {
     try await withProducer { cluster, producer, outcomes in

@@ -55,17 +55,7 @@ extension ProduceSender {
         topic: request.partition.topic, partition: request.partition.partition,
         offset: offset, leaderEpoch: answer?.leaderEpoch ?? 0,
         replicas: answer?.replicas ?? 0, replicasSynced: answer?.replicasSynced ?? 0))
-    noteAcknowledged(request.run, topicID, offset, answer, inItsEpoch: recordsInLastEpoch(of: request, turn))
-  }
-
-  /// How many of a request's last records are known to have been written in the epoch that its answer names. That is
-  /// the epoch of the last batch, and an earlier leader may have written the others.
-  private func recordsInLastEpoch(of request: Request, _ turn: ProduceScheduler.Turn) -> Int {
-    let batches = request.run.batches
-    guard batches.count > 1, request.wasForwarded || scheduler.mayBeWritten(turn.slot, turn.number) else {
-      return Int(request.run.recordsCount)
-    }
-    return Int(batches[batches.count - 1].writer.recordsCount)
+    noteAcknowledged(request, turn.number, topicID, offset, answer)
   }
 
   private func failed(_ turn: ProduceScheduler.Turn, _ error: NewswireError) {
@@ -103,6 +93,7 @@ extension ProduceSender {
       finish(request.run, request.partition, bytes: request.bytes.count, result)
     }
     if let failure { return failAllQueued(slot, failure) }
+    // Asking first saves a call, and its retains, for every answer.
     if scheduler.isBroken(slot) { renumber(slot) }
     goOn(slot)
   }

@@ -49,23 +49,34 @@ extension ProduceSender {
   }
 
   func noteAcknowledged(
-    _ run: ProduceRun, _ topicID: [UInt8], _ offset: Int64?, _ answer: NewswireV1.ProducedPartition?,
-    inItsEpoch recordsCount: Int
+    _ request: Request, _ number: ProduceWindow.Number, _ topicID: [UInt8], _ offset: Int64?,
+    _ answer: NewswireV1.ProducedPartition?
   ) {
+    let slot = request.run.slot
     guard let offset, let answer else {
-      acknowledged[run.slot]?.isLast = false
+      acknowledged[slot]?.isLast = false
       return
     }
     var end = AcknowledgedEnd(
-      topicID: topicID, offset: offset + Int64(run.recordsCount), leaderEpoch: answer.leaderEpoch)
+      topicID: topicID, offset: offset + Int64(request.run.recordsCount), leaderEpoch: answer.leaderEpoch)
     // For duplicates of deleted records, the answer's epoch is a guess.
-    let epochStart = end.offset - Int64(recordsCount)
+    let epochStart = end.offset - Int64(recordsInLastEpoch(of: request, number))
     if epochStart >= answer.logStartOffset { end.epochStart = epochStart }
-    if let known = acknowledged[run.slot], known.topicID == topicID {
+    if let known = acknowledged[slot], known.topicID == topicID {
       guard known.offset < end.offset else { return }
       if known.leaderEpoch == end.leaderEpoch { end.epochStart = known.epochStart ?? end.epochStart }
     }
-    acknowledged[run.slot] = end
+    acknowledged[slot] = end
+  }
+
+  /// How many of a request's last records are known to have been written in the epoch that its answer names. That is
+  /// the epoch of the last batch, and an earlier leader may have written the others.
+  private func recordsInLastEpoch(of request: Request, _ number: ProduceWindow.Number) -> Int {
+    let batches = request.run.batches
+    guard batches.count > 1, request.wasForwarded || scheduler.mayBeWritten(request.run.slot, number) else {
+      return Int(request.run.recordsCount)
+    }
+    return Int(batches[batches.count - 1].writer.recordsCount)
   }
 
   /// Removes the end acknowledged before renumbering. Returns it if `response` is from a new leader, which may lack it.
