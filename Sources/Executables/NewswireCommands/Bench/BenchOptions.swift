@@ -190,6 +190,17 @@ struct BenchOptions: Sendable {
 
   /// The settings that matter when results are compared.
   var settings: [JSON.Member] {
+    settingsOfCalls + [
+      .init(name: "batch_bytes", value: JSON(producing.batchBytes)),
+      .init(name: "sticky_bytes", value: JSON(producing.stickyBytes)),
+      .init(name: "linger_ms", value: JSON(producing.linger.seconds * 1e3)),
+      .init(name: "compression", value: .string(producing.compression.rawValue)),
+      .init(name: "idempotence", value: .bool(producing.isIdempotent)),
+    ]
+  }
+
+  /// Leaves out how the client library's producers form and number their batches.
+  var settingsOfCalls: [JSON.Member] {
     let acks =
       switch producing.acks {
       case .none: "0"
@@ -205,11 +216,7 @@ struct BenchOptions: Sendable {
       .init(name: "callers_elsewhere", value: .bool(callersAreElsewhere)),
       .init(name: "producers", value: JSON(producers)),
       .init(name: "clients", value: JSON(clients)),
-      .init(name: "acks", value: .string(acks)), .init(name: "batch_bytes", value: JSON(producing.batchBytes)),
-      .init(name: "sticky_bytes", value: JSON(producing.stickyBytes)),
-      .init(name: "linger_ms", value: JSON(producing.linger.seconds * 1e3)),
-      .init(name: "compression", value: .string(producing.compression.rawValue)),
-      .init(name: "idempotence", value: .bool(producing.isIdempotent)), .init(name: "warm_up", value: JSON(warmUp)),
+      .init(name: "acks", value: .string(acks)), .init(name: "warm_up", value: JSON(warmUp)),
       .init(name: "time_limit_seconds", value: JSON(timeLimit?.seconds)),
     ]
   }

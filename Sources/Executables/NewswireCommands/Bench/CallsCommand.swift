@@ -58,10 +58,8 @@ enum CallsCommand {
           ]
         }
       }
-      // Its requests are single records without numbers.
-      let ofProducers = ["batch_bytes", "sticky_bytes", "linger_ms", "compression", "idempotence"]
       let settings =
-        options.settings.filter { !ofProducers.contains($0.name) } + [
+        options.settingsOfCalls + [
           .init(name: "call", value: .string(arguments.value(kind).rawValue)),
           .init(name: "under_way", value: JSON(inFlight)),
         ]
