@@ -55,7 +55,6 @@ private final class SilentOwner: HTTP2ConnectionOwner {
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock, on connection: HTTP2Connection) {}
   func settingsChanged(_ connection: HTTP2Connection) {}
   func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
-  func streamEnded(_ connection: HTTP2Connection) {}
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) {
     journal.add("closed: \(reason)")
     self.connection = nil

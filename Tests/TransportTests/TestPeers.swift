@@ -116,7 +116,6 @@ final class ScriptedServer: HTTP2ConnectionOwner, @unchecked Sendable {
   func connectionReady(_ connection: HTTP2Connection) {}
   func settingsChanged(_ connection: HTTP2Connection) {}
   func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
-  func streamEnded(_ connection: HTTP2Connection) {}
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) {}
 }
 

@@ -21,6 +21,7 @@ protocol HTTP2ConnectionOwner: AnyObject {
 
 extension HTTP2ConnectionOwner {
   func largeRequestIsArriving(on connection: HTTP2Connection) {}
+  func streamEnded(_ connection: HTTP2Connection) {}
 }
 
 /// The times for detecting an unresponsive peer.

@@ -176,9 +176,12 @@ final class HTTP2Stream {
   }
 
   private func resume() {
-    if exchange(&isDeferred, with: false) { session?.resume(id) }
-    // Asking first saves retaining the session.
-    if session?.isFlushDue == false { session?.needsFlush() }
+    if exchange(&isDeferred, with: false) {
+      session?.resume(id)
+    } else if session?.isFlushDue == false {
+      // Asking first saves retaining the session.
+      session?.needsFlush()
+    }
   }
 
   // MARK: Called by the session while it sends

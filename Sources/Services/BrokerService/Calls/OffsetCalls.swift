@@ -46,7 +46,7 @@ extension BrokerCalls {
     var answers = [API.ListedOffset?](repeating: nil, count: items.count)
     guard led.count > 1 else { return answers }
     let found: [[(Int, API.ListedOffset)]] = await lanes.onAll { [lanes] lane, completion in
-      let own = led.filter { lanes.isOwner(lane, of: $1) }
+      let own = led.filter { lanes.isOwner(lane.loop, of: $1) }
       completion(
         own.compactMap { index, place in (try? lane.partition(place).listEnd(items[index])).map { (index, $0) } })
     }

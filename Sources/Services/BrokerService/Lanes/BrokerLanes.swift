@@ -43,8 +43,15 @@ final class BrokerLanes: Sendable {
   /// The lane that owns `place`; the same after a restart with the same number of loops.
   func owner(of place: TopicPartition) -> LoopBound<BrokerLane> { all[index(of: place)] }
 
-  func isOwner(_ lane: BrokerLane, of place: TopicPartition) -> Bool {
-    loops[index(of: place)] == ObjectIdentifier(lane.loop)
+  /// The lane that owns `place`, or nil if that is `lane`. Then nothing is retained.
+  func owner(of place: TopicPartition, otherThan lane: BrokerLane) -> LoopBound<BrokerLane>? {
+    let index = index(of: place)
+    return loops[index] == ObjectIdentifier(lane.loop) ? nil : all[index]
+  }
+
+  /// Can be asked on any loop.
+  func isOwner(_ loop: EventLoop, of place: TopicPartition) -> Bool {
+    loops[index(of: place)] == ObjectIdentifier(loop)
   }
 
   private func index(of place: TopicPartition) -> Int { Int(place.stableHash % UInt64(all.count)) }

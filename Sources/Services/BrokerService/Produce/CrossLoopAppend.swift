@@ -67,8 +67,9 @@ extension BrokerLanes {
     _ write: BatchesToAppend, to place: TopicPartition, from lane: BrokerLane, for caller: any AppendCaller,
     part: Int = 0, in window: ProduceOperation.Window? = nil, refusedWith refusal: Refusal? = nil
   ) {
-    guard !isOwner(lane, of: place) else { return lane.append(write, to: place, for: caller, part: part) }
-    let owner = owner(of: place)
+    guard let owner = owner(of: place, otherThan: lane) else {
+      return lane.append(write, to: place, for: caller, part: part)
+    }
     let spares = lane.produceSpares
     let carrier = spares.carriers.take(or: CrossLoopAppend(from: lane.loop, to: place, owner))
     carrier.carry(write, to: place, owner, for: caller, part: part, in: window, refusedWith: refusal)

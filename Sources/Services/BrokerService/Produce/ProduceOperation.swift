@@ -328,6 +328,7 @@ final class ProduceOperation {
         forward([Part(self, index, topic)])
       }
     }
+    // Asking first saves retaining the caller.
     if isDispatchAwaited { tellDispatched(caller) }
   }
 

@@ -65,7 +65,7 @@ final class ReplicateStream: StreamHandler {
     let lane = lanes.here(call.loop)
     for owner in lanes.all {
       var carrier: InboundCarrier?
-      for message in messages where lanes.owner(of: message.place).loop === owner.loop {
+      for message in messages where lanes.isOwner(owner.loop, of: message.place) {
         if carrier == nil { carrier = lane.replicationSpares.forInbound() }
         carrier?.messages.append(message)
       }
