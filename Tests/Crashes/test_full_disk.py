@@ -3,6 +3,7 @@ repairs everything."""
 
 import itertools
 import os
+import resource
 import shutil
 import subprocess
 import threading
@@ -85,6 +86,25 @@ def consume(cluster):
     request = broker.ConsumeRequest(partitions=places, until_end=True)
     answers = cluster.broker().Consume(request, timeout=20, wait_for_ready=True)
     return {record.offset: record.value for answer in answers for record in answer.records}
+
+
+def test_a_limit_on_the_size_of_files_is_like_a_full_disk(scratch):
+    with Nodes(scratch, prefixes={"broker": ["prlimit", "--fsize=2000000:unlimited", "--"]}) as cluster:
+        cluster.create_topic("orders")
+        acknowledged = {}
+
+        def produce():
+            value = os.urandom(10_000)
+            acknowledged[produce_record(cluster, value)] = value
+
+        assert_full(next(error for _ in range(300) if (error := refusal(produce))))
+        assert len(acknowledged) > 150 and consume(cluster) == acknowledged
+        resource.prlimit(cluster.pid("broker"), resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        until("a write", lambda: refusal(produce) is None)
+        cluster.kill("broker")
+        cluster.prefixes.clear()
+        cluster.revive("broker")
+        until("all records", lambda: refusal(lambda: consume(cluster)) is None and consume(cluster) == acknowledged)
 
 
 def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on):

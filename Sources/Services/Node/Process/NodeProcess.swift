@@ -85,6 +85,8 @@ public struct NodeProcess: Sendable {
     defer { _ = logger.sink.flush() }
     // A peer that closes while we write is an ordinary event.
     signal(SIGPIPE, SIG_IGN)
+    // A write beyond `ulimit -f` then fails, as on a full disk.
+    signal(SIGXFSZ, SIG_IGN)
     raiseFileLimit(logger)
     do {
       let node = try await start(configuration, logger)
