@@ -94,6 +94,11 @@ def test_a_measurement_ends_when_its_time_is_over(newswire):
         assert 0 < result["records"] < 10_000_000 and 0.9 < result["seconds"] < 10
 
 
+def test_so_does_one_whose_rate_is_out_of_reach(newswire):
+    words = ("calls", "--call", "empty", "--rate", 10**9, "--warm-up", 0, "--seconds", 1)
+    assert 0.9 < report(newswire, *words)["results"][0]["seconds"] < 10
+
+
 def test_a_time_limit_alone_is_not_cut_short_by_the_usual_number_of_records(newswire):
     result = report(newswire, "latency", "--rate", 4000, "--seconds", 4, "--record-bytes", 8, "--linger", "5ms")["results"][0]
     assert result["records"] > 10_000

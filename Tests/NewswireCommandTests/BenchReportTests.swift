@@ -150,6 +150,13 @@ struct BenchReportTests {
     #expect(!half.contains("latency") && half.contains(">throughput, MB/s<"))
   }
 
+  @Test("settings that are too many for the picture's width go on in the next line")
+  func manySettings() {
+    let settings = (10..<30).map { JSON.Member(name: "setting_\($0)", value: .bool(true)) }
+    let lines = BenchChart(report([result()], settings)).svg.split(separator: "\n").filter { $0.contains("setting_") }
+    #expect(lines.map { $0.split(separator: "setting_").count - 1 } == [8, 8, 4])
+  }
+
   @Test("a line is broken where nothing was answered")
   func gap() {
     var timeline = Timeline(began: Instant(0))

@@ -9,6 +9,8 @@ struct PacedThread: Sendable {
   var end = Instant(.max)
   /// The number of records between checks for cancellation.
   let perStep: Int64
+  /// A rate may be far beyond what the thread can do, and the time must not run out unnoticed.
+  private static let perStepMax: Int64 = 10_000
 
   /// Runs `body` for each record. If it returns false because it would have to wait, runs `otherwise`, which may wait.
   /// Returns how many records it has got to.
@@ -20,7 +22,7 @@ struct PacedThread: Sendable {
     var next: Int64 = 0
     while next < records, monotonicNow() < end {
       try Task.checkCancellation()
-      let end = min(records, next + perStep)
+      let end = min(records, next + min(perStep, Self.perStepMax))
       let start = next
       next = try await LoopBound((), on: thread).run { [pace] _ in
         Pace.reduceTimerSlack()

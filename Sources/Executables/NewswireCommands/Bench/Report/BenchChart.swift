@@ -1,7 +1,9 @@
 /// A chart of a report: latency and throughput over time for each result, with a summary.
 struct BenchChart {
   private static let width = 960
-  private static let head = 64
+  private static let lineHeight = 14
+  /// How many characters of the smallest size fit into a line.
+  private static let lineLength = 140
   private static let latencyHeight = 300.0
   private static let throughputHeight = 180.0
   private static let left = 76.0
@@ -26,18 +28,32 @@ struct BenchChart {
     (result.latency == nil ? 0 : Self.latencyHeight + 56) + Self.throughputHeight + 110
   }
 
+  private var settingsLines: [String] {
+    let settings = report.settings.filter { $0.value != .null }.map { "\($0.name) \($0.value.word)" }
+    return settings.reduce(into: []) { lines, setting in
+      if let last = lines.last, last.count + 2 + setting.count <= Self.lineLength {
+        lines[lines.count - 1] += ", " + setting
+      } else {
+        lines.append(setting)
+      }
+    }
+  }
+
   /// The chart as the text of an SVG file.
   var svg: String {
-    let height = Self.head + Int(drawn.reduce(0) { $0 + self.height(of: $1.result) })
+    let settings = settingsLines
+    let head = 50 + Self.lineHeight * settings.count
+    let height = head + Int(drawn.reduce(0) { $0 + self.height(of: $1.result) })
     var drawing = SVGDrawing(width: Self.width, height: height)
     drawing.text(report.command, .init(x: 20, y: 26), size: 16, isBold: true)
     let machine = report.machine
     drawing.text(
       "\(TimestampText.text(report.moment)), \(machine.processor), \(machine.cores) cores, \(machine.system)",
       .init(x: 20, y: 44), size: 11, color: "#666")
-    let settings = report.settings.filter { $0.value != .null }.map { "\($0.name) \($0.value.word)" }
-    drawing.text(settings.joined(separator: ", "), .init(x: 20, y: 60), size: 11, color: "#666")
-    var top = Double(Self.head)
+    for (number, line) in settings.enumerated() {
+      drawing.text(line, .init(x: 20, y: Double(60 + number * Self.lineHeight)), size: 11, color: "#666")
+    }
+    var top = Double(head)
     for (result, timeline) in drawn {
       draw(result, timeline, top, on: &drawing)
       top += self.height(of: result)
