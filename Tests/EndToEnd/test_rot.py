@@ -237,14 +237,33 @@ def spoil_second_of_three(cluster, name, place, on=(1,)):
     return batch
 
 
-def test_verify_says_that_it_has_repaired_a_file(alone, name):
+@pytest.mark.parametrize("is_emptied", [False, True])
+def test_verify_says_that_it_has_repaired_a_file(alone, name, is_emptied):
     topic = uuid.UUID(bytes=alone.create_topic(name).topic_id)
     alone.broker().Produce(broker.ProduceRequest(topic=name, batches=kafka.encode([kafka.Record(b"v")]), partition=0), timeout=20)
+    if is_emptied:
+        place = broker.DeleteRecordsPartition(topic=name, partition=0, before_offset=1)
+        alone.broker().DeleteRecords(broker.DeleteRecordsRequest(partitions=[place]), timeout=20)
     (manifest,) = Path(alone.data).rglob(f"{topic}-0/manifest")
     manifest.write_bytes(b"rot")
     first, second = (alone.run("partitions", "verify", name) for _ in range(2))
     assert first.returncode == 0 and b"equal; 1 files repaired" in first.stdout, first
     assert b"repaired" not in second.stdout
+
+
+@pytest.mark.parametrize("number", [1, 2], ids=["leader", "follower"])
+def test_verify_finds_bytes_behind_a_closed_segment(tmp_path, name, number):
+    with Cluster(tmp_path, "--brokers", "2") as cluster:
+        topic = uuid.UUID(bytes=cluster.create_topic(name, on=(1, 2), **{"segment.bytes": "1048576"}).topic_id)
+        batch = kafka.encode([kafka.Record(bytes(600_000))])
+        for _ in range(3):
+            cluster.broker().Produce(broker.ProduceRequest(topic=name, partition=0, batches=batch), timeout=20)
+        with open(min(cluster.data.glob(f"broker-{number}/**/{topic}-0/*.log")), "ab") as log:
+            log.write(b"x")
+        done = cluster.run("partitions", "verify", name)
+        assert done.returncode == 1 and done.stdout.count(b"DAMAGED at offset 0") == 1, done
+        assert b"follow the end of a closed segment" in done.stdout
+        until("a repair", lambda: cluster.run("partitions", "verify", name).returncode == 0, 40)
 
 
 @PLACES

@@ -100,6 +100,15 @@ struct ReplicaComparison: Sendable {
     }
   }
 
+  /// Has brokers check their manifests, which they do for a range from their log's start, even an empty one.
+  mutating func checkManifests(where isNeeded: (Int32) -> Bool) async {
+    for broker in brokers where isNeeded(broker) {
+      guard let error = await sum(broker, 0..<0)?.error else { continue }
+      findings[broker] = .damaged(from: nil, error.message)
+      brokers.removeAll { $0 == broker }
+    }
+  }
+
   /// Leaves out the replicas that end before the compared offsets. If there are no such offsets, nothing else would tell.
   mutating func leaveOutShort(ends: [Int32: Int64]) {
     for broker in brokers {

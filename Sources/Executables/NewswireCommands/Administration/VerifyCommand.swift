@@ -111,6 +111,7 @@ enum VerifyCommand {
     var comparison = ReplicaComparison(order, offsets: common..<max(common, end)) { broker, offsets, bytes in
       try await client.admin.checksum(of: id, broker: broker, offsets: offsets, bytesMax: bytes, timeout: patience)
     }
+    await comparison.checkManifests { start >= end || logs[$0]?.logStartOffset != start }
     await comparison.checkAlone(start..<common)
     comparison.leaveOutShort(ends: logs.mapValues(\.logEndOffset))
     await comparison.run()

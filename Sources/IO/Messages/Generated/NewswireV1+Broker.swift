@@ -1034,7 +1034,7 @@ extension NewswireV1 {
     public var sizeBytes: Int64 = 0
     /// The CRC-32C of the batches as stored on disk.
     public var crc32c: UInt32 = 0
-    /// Set if the batch at `end_offset` cannot be read or does not match its own checksum.
+    /// Set if the batch at `end_offset` is unreadable or fails its own checksum, or a file of the range is damaged.
     public var error: NewswireV1.ErrorDetail? = nil
 
     /// The message with every field at its default.

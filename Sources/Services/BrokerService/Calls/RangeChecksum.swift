@@ -65,7 +65,11 @@ struct RangeChecksum: Sendable {
         }
         guard refusal == nil, sum.end > end else { break }
       }
-      if refusal == nil { try await checkFiles(in: start..<max(start, sum.end), on: lanes) }
+      if refusal == nil, let fault = try await checkFiles(in: start..<max(start, sum.end), on: lanes) {
+        // The sum covers only what is known to be intact, and the fault may be anywhere in the range.
+        (sum, refusal) = (RunningSum(), fault)
+        sum.reached(start)
+      }
     } catch {
       refusal = error as? Refusal ?? Refusal(.diskFailed, "\(error)")
     }
@@ -84,9 +88,11 @@ struct RangeChecksum: Sendable {
     }
   }
 
-  private func checkFiles(in offsets: Range<Offset>, on lanes: BrokerLanes) async throws {
+  private func checkFiles(in offsets: Range<Offset>, on lanes: BrokerLanes) async throws -> Refusal? {
     try await lanes.on(place) { partition, completion in
-      partition.lane.scrubber.checkFiles(of: partition, in: offsets) { completion(.success(())) }
+      partition.lane.scrubber.checkFiles(of: partition, in: offsets) {
+        completion(.success($0))
+      }
     }
   }
 

@@ -97,17 +97,18 @@ final class Scrubber {
   /// Ends the pass over a replica by checking its manifest and epochs.
   private func finish(_ partition: LocalPartition) {
     partition.log.releaseFiles()
-    checkManifest(of: partition) { [weak self] isChecked in
+    checkManifest(of: partition) { [weak self] refusal in
       guard let self, !isStopped else { return }
-      if isChecked { note(partition.place) { $0.endedAt = wallClock() } }
+      if refusal == nil { note(partition.place) { $0.endedAt = wallClock() } }
       passed()
       goOn(after: replicaPause)
     }
   }
 
-  private func checkManifest(of partition: LocalPartition, completion: @escaping (_ isChecked: Bool) -> Void) {
+  /// `completion` learns why the manifest could not be checked, if so.
+  private func checkManifest(of partition: LocalPartition, completion: @escaping (Refusal?) -> Void) {
     partition.log.checkManifest { [weak self] result in
-      guard let self, !isStopped else { return completion(false) }
+      guard let self, !isStopped else { return completion(partition.report(.closed)) }
       switch result {
       case .success(true): break
       case .success(false):
@@ -115,33 +116,53 @@ final class Scrubber {
         lane.logger.warning("manifest or epochs had rotted and are written anew", ["partition": "\(partition.place)"])
       case .failure(let failure):
         // The next start would not be able to read it either.
-        if !failure.isTransient { partition.report(failure) }
-        return completion(false)
+        return completion(Self.refusal(for: failure, of: partition))
       }
-      completion(true)
+      completion(nil)
     }
   }
 
   /// Checks and repairs, out of turn, the indexes of segments that begin in `offsets`; from the log's start, also the
-  /// manifest.
-  func checkFiles(of partition: LocalPartition, in offsets: Range<Offset>, completion: @escaping () -> Void) {
+  /// manifest. `completion` learns of damage to a segment, and of what could not be checked.
+  func checkFiles(of partition: LocalPartition, in offsets: Range<Offset>, completion: @escaping (Refusal?) -> Void) {
     let checks = partition.log.indexChecks(in: offsets).prefix(Self.outOfTurnMax)
     let hasManifest = offsets.lowerBound <= partition.log.logStartOffset
     var left = checks.count + (hasManifest ? 1 : 0)
-    guard left > 0 else { return completion() }
-    func checked() {
+    guard left > 0 else { return completion(nil) }
+    var first: Refusal?
+    func checked(_ refusal: Refusal?) {
       left -= 1
+      first = first ?? refusal
       guard left == 0 else { return }
       partition.log.releaseFiles()
-      completion()
+      completion(first)
     }
-    for check in checks {
-      partition.log.perform(check) { [weak self] result in
-        if case .success(let outcome) = result, self?.isStopped == false { self?.noteIndexes(outcome, partition.place) }
-        checked()
+    for check in checks { checkIndexes(check, of: partition, completion: checked) }
+    if hasManifest { checkManifest(of: partition, completion: checked) }
+  }
+
+  private func checkIndexes(
+    _ check: SegmentCheck, of partition: LocalPartition, isSuspect: Bool = false,
+    completion: @escaping (Refusal?) -> Void
+  ) {
+    partition.log.perform(check) { [weak self] result in
+      guard let self, !isStopped else { return completion(partition.report(.closed)) }
+      switch result {
+      case .success(let outcome):
+        noteIndexes(outcome, partition.place)
+        completion(nil)
+      // The segment is no longer in the log, or the log no longer in service.
+      case .failure(.closed): completion(nil)
+      case .failure(.damaged) where !isSuspect:
+        checkIndexes(check, of: partition, isSuspect: true, completion: completion)
+      case .failure(let failure): completion(Self.refusal(for: failure, of: partition))
       }
     }
-    if hasManifest { checkManifest(of: partition) { _ in checked() } }
+  }
+
+  /// Reports a failure, unless it will pass.
+  private static func refusal(for failure: LogFailure, of partition: LocalPartition) -> Refusal {
+    failure.isTransient ? failure.refusal(partition.state.name) : partition.report(failure)
   }
 
   /// The progress for a replica; nil if it has not been scrubbed yet.
