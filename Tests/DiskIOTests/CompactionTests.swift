@@ -101,6 +101,61 @@ struct CompactionTests {
     try await again.close()
   }
 
+  @Test("a log that is truncated while it waits for its turn is not compacted up to its former watermark")
+  func truncatedInQueue() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    var logs: [TestLog] = []
+    for number in 0..<3 {
+      logs.append(try await bench.open(folder, .init(number), Self.configuration))
+      _ = try await logs[number].append(try Self.batches(0..<200, keys: 10, codec: number == 0 ? .lz4 : .none))
+    }
+    let goOn = Latch()
+    let compactor = Compactor(
+      Compactor.Settings(bytesPerSecond: 1 << 30, keyBytesMax: 1 << 20),
+      codecs: RecordCodecs(
+        decompress: { (codec, bytes, limit) throws(RecordBatchError) in
+          while !goOn.isSet { usleep(1000) }
+          return try decompressRecords(codec, bytes, limit)
+        }, compress: compressRecords))
+    defer { compactor.stop() }
+    do {
+      defer { goOn.set() }
+      for log in logs[..<2] {
+        try await log.get { $0.compactIfDue(by: compactor, now: wallClock(), highWatermark: $0.syncedEndOffset) }
+      }
+      _ = try await logs[1].answers { log, completion in log.truncate(to: Offset(40), completion: completion) }
+      _ = try await logs[1].append(try Self.batches(200..<390, keys: 10))
+    }
+    #expect(try await Self.compact(logs[2], by: compactor).removedCount > 0)
+    #expect(try await Self.read(logs[1]).count == 800)
+  }
+
+  @Test("no compaction begins once the log's owner doubts its rules")
+  func doubtedRules() async throws {
+    final class Doubter: PartitionLogOwner, Sendable {
+      func logProgressed(_ failure: LogFailure?) {}
+      func compactionFailed(_ failure: LogFailure) {}
+      var tombstonesEnd: Offset? { nil }
+      var mayRemoveRecords: Bool { false }
+    }
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let doubted = try await bench.open(folder, 0, Self.configuration)
+    let next = try await bench.open(folder, 1, Self.configuration)
+    for log in [doubted, next] { _ = try await log.append(try Self.batches(0..<200, keys: 10)) }
+    let (compactor, owner) = (Self.compactor(), Doubter())
+    defer { withExtendedLifetime(owner) { compactor.stop() } }
+    try await doubted.get { log in
+      log.owner = owner
+      log.compactIfDue(by: compactor, now: wallClock(), highWatermark: log.syncedEndOffset)
+    }
+    #expect(try await Self.compact(next, by: compactor).removedCount > 0)
+    #expect(try await Self.read(doubted).count == 800)
+  }
+
   @Test("nothing more is removed once the log is no longer to be compacted")
   func policyChanged() async throws {
     let bench = try Workbench()

@@ -345,4 +345,6 @@ private final class Owner: PartitionLogOwner, Sendable {
   func compactionFailed(_ failure: LogFailure) { _ = failures.append([failure]) }
 
   var tombstonesEnd: Offset? { nil }
+
+  var mayRemoveRecords: Bool { true }
 }

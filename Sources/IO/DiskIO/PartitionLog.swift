@@ -14,6 +14,8 @@ public protocol PartitionLogOwner: AnyObject {
   func compactionFailed(_ failure: LogFailure)
   /// Tombstones may be removed before this offset; nil means everywhere.
   var tombstonesEnd: Offset? { get }
+  /// False while the log's rules may be outdated. No compaction begins then.
+  var mayRemoveRecords: Bool { get }
 }
 
 /// The log of one replica on a real disk: carries out the decisions of `SegmentedLog` through `DiskThreads`.

@@ -144,6 +144,7 @@ extension MetadataLog: PartitionLogOwner {
   /// The metadata log is never compacted.
   func compactionFailed(_ failure: LogFailure) {}
   var tombstonesEnd: Offset? { nil }
+  var mayRemoveRecords: Bool { true }
 }
 
 extension LoopBound<MetadataLog> {

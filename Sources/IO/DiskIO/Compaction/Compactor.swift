@@ -29,6 +29,8 @@ public final class Compactor: Sendable {
   struct Request: Sendable {
     let log: LoopBound<PartitionLog>
     let highWatermark: Offset
+    /// The log's generation, for which alone that watermark holds.
+    let generation: UInt32
   }
 
   private let settings: Settings
@@ -85,7 +87,7 @@ public final class Compactor: Sendable {
       while let work = ask(
         request.log,
         { [run, target] in
-          $0.beginPass(run, below: request.highWatermark, upTo: target)
+          $0.beginPass(of: run, for: request, upTo: target)
         }) ?? nil
       {
         target = target ?? work.plan.dirtyEnd

@@ -107,14 +107,16 @@ extension PartitionLog {
       compactionDebt(now: now, highWatermark: highWatermark)?.isDue == true
     else { return }
     compaction.isAskedFor = compactor.submit(
-      Compactor.Request(log: LoopBound(self, on: thread.loop), highWatermark: highWatermark))
+      Compactor.Request(log: LoopBound(self, on: thread.loop), highWatermark: highWatermark, generation: log.generation)
+    )
   }
 
   /// The next pass of a run; nil if there is nothing left to do.
-  func beginPass(_ run: CompactionRun, below highWatermark: Offset, upTo target: Offset?) -> CompactionWork? {
-    guard
+  func beginPass(of run: CompactionRun, for request: Compactor.Request, upTo target: Offset?) -> CompactionWork? {
+    // The request may have waited for minutes behind other logs.
+    guard request.generation == log.generation, target != nil || owner?.mayRemoveRecords != false,
       let plan = log.compactionPlan(
-        now: wallClock(), highWatermark: highWatermark, upTo: target, tombstonesEnd: owner?.tombstonesEnd)
+        now: wallClock(), highWatermark: request.highWatermark, upTo: target, tombstonesEnd: owner?.tombstonesEnd)
     else { return nil }
     var run = run
     run.targetEnd = target ?? plan.dirtyEnd

@@ -14,4 +14,5 @@ final class LogOwnerProxy: PartitionLogOwner {
   func logProgressed(_ failure: LogFailure?) { partition.logProgressed(failure) }
   func compactionFailed(_ failure: LogFailure) { partition.compactionFailed(failure) }
   var tombstonesEnd: Offset? { partition.tombstonesEnd }
+  var mayRemoveRecords: Bool { partition.mayRemoveRecords }
 }

@@ -76,7 +76,7 @@ extension LocalPartition {
 
   /// False while this broker may have missed a change that extends the topic's retention. What it removed would be lost
   /// everywhere once it leads. A disk that is filling up cannot wait for the coordinator.
-  private var mayRemoveRecords: Bool {
+  var mayRemoveRecords: Bool {
     lane.lease.isKnown(by: lane.image.endOffset)
       && lane.image.topic(place.topic)?.configuration == state.configuration || lane.health.lacksRoom(folder)
   }
