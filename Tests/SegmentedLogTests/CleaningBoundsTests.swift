@@ -63,6 +63,52 @@ struct CleaningBoundsTests {
     #expect(counts.max() == 1)
   }
 
+  @Test("a codec without memory ends the pass at any point, with a failure that passes", arguments: [0, 1, 7, 30])
+  func outOfMemory(atCall failing: Int) throws {
+    let host = try CompactionTests.host()
+    for index in 0..<20 { try host.append(keyed([("\(index)", "v"), ("same", "v")], codec: .zstd)) }
+    try host.perform()
+    let calls = Mutex(0)
+    let count: @Sendable (CompressionCodec) throws(RecordBatchError) -> Void = { (codec) throws(RecordBatchError) in
+      let before = calls.withLock { calls in
+        defer { calls += 1 }
+        return calls
+      }
+      if before == failing { throw .outOfMemory(codec) }
+    }
+    let codecs = RecordCodecs(
+      decompress: { (codec, bytes, limit) throws(RecordBatchError) in
+        try count(codec)
+        return try turningCodecs.decompress(codec, bytes, limit)
+      },
+      compress: { (codec, bytes) throws(RecordBatchError) in
+        try count(codec)
+        return try turningCodecs.compress(codec, bytes)
+      })
+    let found = host.log.compactionPlan(now: host.now, highWatermark: host.log.logEndOffset)
+    var cleaner = LogCleaner(
+      try #require(found), on: host.disk, keyBytesMax: 1 << 20, secret: KeySecret(low: 1, high: 2), codecs: codecs)
+    let failure = #expect(throws: LogFailure.self) {
+      while true { if case .finished = try cleaner.step() { return } }
+    }
+    #expect(failure?.isTransient == true && failure?.reason == .resourceExhausted)
+  }
+
+  @Test("marks that a pass has dated are removed in time although it was broken off")
+  func datedByBrokenPass() throws {
+    let host = try CompactionTests.host(CompactionTests.configuration(deleteRetention: .seconds(10), ratio: 1))
+    try host.append(keyed([("a", nil)]))
+    for index in 0..<20 { try host.append(keyed([("c", "\(index)")])) }
+    try host.perform()
+    var cleaner = try #require(host.cleaner())
+    var made: CleanedSegment?
+    while made == nil { if case .swap(let segment) = try cleaner.step() { made = segment } }
+    host.ask { log, effects in #expect(log.swap(in: made!, into: &effects)) }
+    try host.perform()
+    try host.reopen()
+    #expect(host.log.cleaned.deleteHorizon == Timestamp(host.now.rawValue + 10_000))
+  }
+
   @Test("a mark stays as long as a replica has not got behind it, and is looked at again after a while")
   func bound() throws {
     let host = try hostWithOldMark()

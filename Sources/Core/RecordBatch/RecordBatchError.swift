@@ -24,6 +24,8 @@ public enum RecordBatchError: Error, Hashable, Sendable, CustomStringConvertible
   case codecUnavailable(CompressionCodec)
   /// The records could not be decompressed, for this reason.
   case decompressionFailed(String)
+  /// The codec has found no memory, which says nothing about the batch.
+  case outOfMemory(CompressionCodec)
   /// `recordsCount` and `lastOffsetDelta` are inconsistent.
   case countMismatch(recordsCount: Int32, lastOffsetDelta: Int32)
   /// The record at this index is malformed.
@@ -50,6 +52,7 @@ public enum RecordBatchError: Error, Hashable, Sendable, CustomStringConvertible
     case .unknownCodec(let number): "the record batch names compression codec \(number), which does not exist"
     case .codecUnavailable(let codec): "compression with \(codec) is not available here"
     case .decompressionFailed(let reason): "the records cannot be decompressed: \(reason)"
+    case .outOfMemory(let codec): "no memory is left for \(codec)"
     case .countMismatch(let count, let delta):
       "the record batch states \(count) records, but a last offset delta of \(delta); it must be one less"
     case .invalidRecord(let index, let fault):
@@ -69,6 +72,7 @@ public enum RecordBatchError: Error, Hashable, Sendable, CustomStringConvertible
     case .unsupportedMagic: .unsupportedVersion
     case .unknownCodec, .codecUnavailable: .unsupportedCompression
     case .tooManyBatches, .recordTooLarge, .tooManyHeaders: .messageTooLarge
+    case .outOfMemory: .resourceExhausted
     case .invalidRecord(_, .missingKey): .invalidRequest
     default: .corruptRecordBatch
     }

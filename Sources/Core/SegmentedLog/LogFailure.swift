@@ -1,4 +1,5 @@
 public import Model
+public import RecordBatch
 
 /// The reason why a log operation failed.
 public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
@@ -14,6 +15,8 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   case diskFull(operation: String, file: String)
   /// The process has too many open files.
   case outOfDescriptors(operation: String, file: String)
+  /// A codec has found no memory.
+  case outOfMemory
   /// The operating system reported an I/O error.
   case disk(operation: String, file: String, code: Int32, message: String)
   /// Too many bytes are already waiting to be written.
@@ -34,6 +37,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
     case .wrongFolder(let finding): finding
     case .diskFull(let operation, let file): "\(operation) \(file) failed: no space is left on the disk"
     case .outOfDescriptors(let operation, let file): "\(operation) \(file) failed: too many files are open"
+    case .outOfMemory: "no memory is left to compress or decompress a batch"
     case .disk(let operation, let file, let code, let message): "\(operation) \(file) failed: \(message) (\(code))"
     case .overloaded(let bytes): "the disk is behind: \(bytes) bytes are waiting to be written"
     case .deleted(let offset): "offset \(offset) has just been deleted"
@@ -49,7 +53,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
     case .unsupportedVersion: .unsupportedVersion
     case .diskFull: .diskFull
     case .disk: .diskFailed
-    case .outOfDescriptors, .overloaded: .resourceExhausted
+    case .outOfDescriptors, .outOfMemory, .overloaded: .resourceExhausted
     case .deleted: .offsetOutOfRange
     case .closed: .shuttingDown
     }
@@ -58,7 +62,7 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// True if the failure is temporary: the data on disk is intact, and the log remains usable.
   public var isTransient: Bool {
     switch self {
-    case .diskFull, .outOfDescriptors, .overloaded, .deleted, .undecodable: true
+    case .diskFull, .outOfDescriptors, .outOfMemory, .overloaded, .deleted, .undecodable: true
     case .damaged, .unsupportedVersion, .wrongFolder, .disk, .closed: false
     }
   }
@@ -72,6 +76,11 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension LogFailure {
+  /// The records of the batch at `offset` could not be read. Only if that lasts may a reader be told to skip it.
+  public static func decoding(_ offset: Offset, _ error: RecordBatchError) -> LogFailure {
+    if case .outOfMemory = error { .outOfMemory } else { .undecodable(offset, finding: "\(error)") }
+  }
+
   /// Damage in a segment's records.
   static func damaged(at place: LogPosition, _ finding: String) -> LogFailure {
     .damaged(file: LogFile.records(place.segment).name, position: place.position, finding: finding)

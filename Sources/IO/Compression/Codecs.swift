@@ -64,7 +64,7 @@ public func decompressRecords(
   do throws(CompressionError) {
     return try codec.decompress(bytes, limit: limit)
   } catch {
-    throw .decompressionFailed(error.description)
+    throw RecordBatchError(error)
   }
 }
 
@@ -76,6 +76,6 @@ public func compressRecords(
   do throws(CompressionError) {
     return try codec.compress(bytes)
   } catch {
-    throw .codecUnavailable(codec)
+    throw .outOfMemory(codec)
   }
 }

@@ -26,3 +26,10 @@ public struct CompressionError: Error, Hashable, Sendable, CustomStringConvertib
     }
   }
 }
+
+extension RecordBatchError {
+  /// What a failure to decompress means for the batch.
+  public init(_ error: CompressionError) {
+    self = error.reason == .outOfMemory ? .outOfMemory(error.codec) : .decompressionFailed(error.description)
+  }
+}

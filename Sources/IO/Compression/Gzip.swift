@@ -108,6 +108,7 @@ final class Inflater: @unchecked Sendable {
         inflateReset(stream)
       case Z_OK, Z_BUF_ERROR:
         if consumed == 0, produced == 0 { throw CompressionCodec.gzip.corrupt("the stream ends too early") }
+      case Z_MEM_ERROR: throw CompressionCodec.gzip.outOfMemory
       default:
         throw CompressionCodec.gzip.corrupt(stream.pointee.msg.map { String(cString: $0) } ?? "error \(code)")
       }

@@ -51,7 +51,9 @@ final class LZ4Frame: @unchecked Sendable {
       var produced = room.count
       let hint = LZ4F_decompress(context, room.baseAddress, &produced, input.baseAddress, &consumed, nil)
       guard LZ4F_isError(hint) == 0 else {
-        throw CompressionCodec.lz4.corrupt(String(cString: LZ4F_getErrorName(hint)))
+        // The shared library has only the names of its errors, not their codes.
+        let name = String(cString: LZ4F_getErrorName(hint))
+        throw name == "ERROR_allocation_failed" ? CompressionCodec.lz4.outOfMemory : CompressionCodec.lz4.corrupt(name)
       }
       read += consumed
       try output.advance(by: produced)

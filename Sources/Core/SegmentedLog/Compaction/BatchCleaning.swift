@@ -17,6 +17,15 @@ public struct RecordCodecs: Sendable {
     self.decompress = decompress
     self.compress = compress
   }
+
+  /// The records of a compressed batch; nil if they can never be decompressed. A lack of memory passes, and is thrown: a
+  /// tombstone whose key one pass has not seen could be removed by another, and its value would be back.
+  func records(of batch: RecordBatchView) throws(RecordBatchError) -> [UInt8]? {
+    do { return try batch.decompressed(with: decompress) } catch {
+      if case .outOfMemory = error { throw error }
+      return nil
+    }
+  }
 }
 
 /// The result of compacting a batch.
@@ -87,7 +96,7 @@ struct BatchCleaning {
       opened = nil
     } else {
       // A batch that cannot be decompressed is kept; its keys were not mapped either.
-      guard let bytes = try? batch.decompressed(with: codecs.decompress) else { return .same }
+      guard let bytes = try codecs.records(of: batch) else { return .same }
       opened = bytes
       openedBytes += bytes.count
     }

@@ -118,7 +118,7 @@ extension SegmentedLog {
         oldest = oldest ?? segment.createdAt
       }
       let part = Double(next.base - clean) / Double(next.base - segment.base)
-      let dirty = Int(Double(segment.sizeInBytes) * part)
+      let dirty = Int((Double(segment.sizeInBytes) * part).rounded(.up))
       debt.dirtyBytes += dirty
       debt.cleanBytes += segment.sizeInBytes - dirty
       debt.dirtyEnd = max(debt.dirtyEnd, next.base)

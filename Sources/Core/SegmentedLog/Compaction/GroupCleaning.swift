@@ -103,8 +103,7 @@ struct GroupCleaning<Storage: CompactionStorage> {
         preconditionFailure("a batch that was made anew cannot be read")
       }
       new = header
-    case .failure(let error):
-      throw .disk(operation: "cleaning", file: LogFile.records(id).name, code: 0, message: "\(error)")
+    case .failure(let error): throw .cleaning(id, error)
     }
     if isGone { return try widenGap(by: header) }
     guard try closeGap() else { return false }
@@ -184,6 +183,15 @@ struct GroupCleaning<Storage: CompactionStorage> {
         id: id, sizeInBytes: output.sizeInBytes, offsetIndexBytes: output.index.offsetBytes,
         timeIndexBytes: output.index.timeBytes, createdAt: parts[parts.startIndex].createdAt,
         newest: output.index.newest, checksums: output.checksums, replaced: Array(parts),
-        comparedEnd: cleaning.touchedEnd, tombstonesRemovedEnd: cleaning.tombstonesRemovedEnd, version: plan.version))
+        comparedEnd: cleaning.touchedEnd, tombstonesRemovedEnd: cleaning.tombstonesRemovedEnd,
+        deleteHorizon: cleaning.deleteHorizon, version: plan.version))
+  }
+}
+
+extension LogFailure {
+  /// A batch of the segment could not be compacted.
+  static func cleaning(_ segment: SegmentID, _ error: RecordBatchError) -> LogFailure {
+    if case .outOfMemory = error { return .outOfMemory }
+    return .disk(operation: "cleaning", file: LogFile.records(segment).name, code: 0, message: "\(error)")
   }
 }

@@ -115,16 +115,19 @@ public struct LogCleaner<Storage: CompactionStorage> {
     _ header: RecordBatchHeader, at place: LogPosition, _ scanner: inout SegmentScanner<Storage>
   ) throws(LogFailure) -> Offset? {
     guard !BatchCleaning.isLeftAlone(header), header.recordsCount > 0 else { return nil }
-    return try scanner.withBytes(at: place.position, count: header.sizeInBytes) { note(batch: $0) }
+    let outcome = try scanner.withBytes(at: place.position, count: header.sizeInBytes) { bytes in
+      Result { () throws(RecordBatchError) in try note(batch: bytes) }
+    }
+    do { return try outcome.get() } catch { throw .cleaning(place.segment, error) }
   }
 
-  private mutating func note(batch bytes: UnsafeRawBufferPointer) -> Offset? {
+  private mutating func note(batch bytes: UnsafeRawBufferPointer) throws(RecordBatchError) -> Offset? {
     guard let batch = try? RecordBatchView(bytes) else { return nil }
     guard batch.header.attributes.codec != CompressionCodec.none else {
       return note(batch.storedRecords, of: batch.header)
     }
     // A batch that cannot be decompressed will be kept unchanged.
-    guard let opened = try? batch.decompressed(with: codecs.decompress) else { return nil }
+    guard let opened = try codecs.records(of: batch) else { return nil }
     openedBytes += opened.count
     return opened.withUnsafeBytes { note($0, of: batch.header) }
   }

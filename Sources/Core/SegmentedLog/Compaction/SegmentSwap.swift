@@ -16,6 +16,8 @@ public struct CleanedSegment: Hashable, Sendable {
   let comparedEnd: Offset
   /// All expired tombstones that were removed are before this offset; nil if there were none.
   let tombstonesRemovedEnd: Offset?
+  /// The time at which the tombstones that the pass has kept so far may be removed; nil if there are none.
+  let deleteHorizon: Timestamp?
   let version: LogVersion
 }
 
@@ -77,6 +79,8 @@ extension SegmentedLog {
     if let removed = cleanedSegment.tombstonesRemovedEnd {
       cleaned.tombstonesRemovedEnd = max(cleaned.tombstonesRemovedEnd, removed)
     }
+    // If the pass is broken off, the log may never be dirty enough for another one.
+    cleaned.deleteHorizon = cleaned.deleteHorizon ?? cleanedSegment.deleteHorizon
     cleaned.lastCleaning = max(cleaned.lastCleaning, cleanedSegment.id.cleaning)
     writeCheckpoint(into: &effects)
     remove(removed, into: &effects)

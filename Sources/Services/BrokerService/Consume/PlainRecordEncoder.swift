@@ -112,7 +112,7 @@ struct PartsRead: Sendable {
     var expected = read.baseOffset
     while let batch = try nextIntact(of: &batches, at: expected, in: read) {
       do throws(RecordBatchError) { try parts.add(batch, allowance.open) } catch {
-        guard allowance.isUsedUp else { throw .undecodable(expected, finding: "\(error)") }
+        guard allowance.isUsedUp else { throw .decoding(expected, error) }
         return expected > empty.from ? PartsRead(parts: parts.finish(at: expected), nextOffset: expected) : nil
       }
       if let stop = parts.stoppedAt { return PartsRead(parts: parts.finish(at: stop), nextOffset: stop) }

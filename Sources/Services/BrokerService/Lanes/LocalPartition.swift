@@ -499,7 +499,7 @@ final class LocalPartition {
   /// The key that deduplicates log messages. A disk's failure is logged once for all its logs.
   private func logKey(of failure: LogFailure) -> String {
     switch failure {
-    case .diskFull, .outOfDescriptors: "\(folder) \(failure.reason)"
+    case .diskFull, .outOfDescriptors, .outOfMemory: "\(folder) \(failure.reason)"
     default: failure.reason == .diskFailed ? "\(failure)" : "\(place) \(failure)"
     }
   }
@@ -518,7 +518,9 @@ final class LocalPartition {
     case .disk: lane.health.failed(folder, failure)
     case .diskFull: lane.health.full(folder, failure)
     case .damaged: reportDamage(refusal)
-    case .undecodable, .unsupportedVersion, .wrongFolder, .outOfDescriptors, .overloaded, .deleted, .closed: break
+    case .undecodable, .unsupportedVersion, .wrongFolder, .outOfDescriptors, .outOfMemory, .overloaded, .deleted,
+      .closed:
+      break
     }
     return refusal
   }

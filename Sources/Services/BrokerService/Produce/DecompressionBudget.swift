@@ -80,7 +80,7 @@ final class DecompressionBudget {
       // A failure may have cost as much.
       bytes += allowed
       if case .exceedsLimit = error.reason, allowed < limit { isUsedUp = true }
-      throw .decompressionFailed(error.description)
+      throw RecordBatchError(error)
     }
   }
 }
