@@ -320,6 +320,27 @@ struct PartitionLogTests {
     #expect(try await log.get { $0.logEndOffset } == Offset(0))
   }
 
+  private func newest(of log: TestLog) async throws -> TimestampedOffset? {
+    try await log.answers { log, completion in log.newest(below: log.writtenEndOffset, completion: completion) }
+  }
+
+  @Test("a record that a full disk has refused does not hide the newest one, not even after a restart")
+  func newestAfterRefusal() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let log = try await bench.open(folder)
+    _ = try await log.append((0..<50).map { try batch(2, bytes: 1000, timestamp: 1000 * Int64($0)) })
+    let fault = Fault(.full, bench.file("00000000000000000000.log"), calls: faulty_write, times: .max)
+    await #expect(throws: LogFailure.self) { _ = try await log.append([batch(timestamp: 90_000)]) }
+    fault.end()
+    #expect(try await newest(of: log) == TimestampedOffset(timestamp: Timestamp(49_001), offset: Offset(99)))
+    _ = try await log.append((0..<20).map { try batch(bytes: 1000, timestamp: 60_000 - Int64($0)) })
+    try await log.close()
+    let again = try await bench.open(folder)
+    #expect(try await newest(of: again) == TimestampedOffset(timestamp: Timestamp(60_000), offset: Offset(100)))
+  }
+
   @Test("a damaged batch is answered as damage, and the others are read")
   func damage() async throws {
     let bench = try Workbench()

@@ -108,7 +108,7 @@ extension SegmentedLog {
 
   /// Like `extent`, plus the index entries in memory, which can cover 200 batches or more. Not for truncation, which
   /// counts the entries in the files.
-  private func searchExtent(ofSegmentAt number: Int) -> SegmentExtent {
+  func searchExtent(ofSegmentAt number: Int) -> SegmentExtent {
     var extent = extent(ofSegmentAt: number)
     if number == segments.count - 1 {
       (extent.offsetPending, extent.timePending) = index.pending(below: extent.end.offset)

@@ -12,9 +12,6 @@ public struct TimeLookup: Hashable, Sendable {
   /// The exclusive end of the search.
   public let limit: Offset
 
-  /// The largest batch that is searched for the exact record. For larger ones, the first record is returned.
-  static let batchBytesMax = 128 << 20
-
   /// Performs the search; nil if there is no such record. Without a decompressor, the result for a compressed batch is
   /// only as exact as the batch.
   public func perform(
@@ -58,23 +55,38 @@ public struct TimeLookup: Hashable, Sendable {
     in header: RecordBatchHeader, at place: LogPosition, scanner: inout SegmentScanner<Storage>,
     decompressor: Decompressor?
   ) throws(LogFailure) -> TimestampedOffset? {
-    let whole = TimestampedOffset(timestamp: header.maxTimestamp, offset: max(header.baseOffset, from))
+    var found: TimestampedOffset?
+    let isRead = try scanner.readRecords(of: header, at: place, decompressor: decompressor) { record in
+      if record.timestamp >= timestamp, record.offset >= from, record.offset < limit { found = record }
+      return found == nil
+    }
+    return isRead ? found : TimestampedOffset(timestamp: header.maxTimestamp, offset: max(header.baseOffset, from))
+  }
+}
+
+extension SegmentScanner {
+  /// The largest batch whose records are read. A search takes a larger one as a whole.
+  private static var searchedBytesMax: Int { 128 << 20 }
+
+  /// Passes the batch's records to `goesOn` until that returns false. Returns false if the batch is too large, or needs
+  /// a decompressor.
+  mutating func readRecords(
+    of header: RecordBatchHeader, at place: LogPosition, decompressor: Decompressor?,
+    while goesOn: (TimestampedOffset) -> Bool
+  ) throws(LogFailure) -> Bool {
     let isPlain = header.attributes.codec == CompressionCodec.none
-    guard header.sizeInBytes <= Self.batchBytesMax, isPlain || decompressor != nil else { return whole }
-    let found = try scanner.withBytes(at: place.position, count: header.sizeInBytes) { bytes in
-      Result { () throws(RecordBatchError) -> TimestampedOffset? in
-        let batch = try RecordBatchView(bytes)
-        return try batch.withRecords(decompressor: decompressor) { (records) throws(RecordBatchError) in
+    guard header.sizeInBytes <= Self.searchedBytesMax, isPlain || decompressor != nil else { return false }
+    let outcome = try withBytes(at: place.position, count: header.sizeInBytes) { bytes in
+      Result { () throws(RecordBatchError) in
+        try RecordBatchView(bytes).withRecords(decompressor: decompressor) { (records) throws(RecordBatchError) in
           var reader = RecordReader(records: records, header: header)
-          while let record = try reader.next() {
-            let found = TimestampedOffset(
-              timestamp: record.timestamp(in: header), offset: record.offset(in: header))
-            if found.timestamp >= timestamp, found.offset >= from, found.offset < limit { return found }
-          }
-          return nil
+          while let record = try reader.next(),
+            goesOn(TimestampedOffset(timestamp: record.timestamp(in: header), offset: record.offset(in: header)))
+          {}
         }
       }
     }
-    do { return try found.get() } catch { throw .undecodable(header.baseOffset, finding: "\(error)") }
+    if case .failure(let error) = outcome { throw .decoding(header.baseOffset, error) }
+    return true
   }
 }

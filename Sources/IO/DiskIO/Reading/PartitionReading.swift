@@ -334,7 +334,10 @@ extension PartitionLog {
   ) {
     func find(_ time: Timestamp?) {
       guard let time else { return completion(.success(nil)) }
-      offset(atOrAfter: time, below: limit, unless: givenUp, completion: completion)
+      offset(atOrAfter: time, below: limit, unless: givenUp) { [self] result in
+        guard case .success(nil) = result else { return completion(result) }
+        readNewest(below: limit, unless: givenUp, completion: completion)
+      }
     }
     guard let newest = log.newest, newest.offset >= limit else { return find(log.newest?.timestamp) }
     // The newest record is not below the limit, so look for the newest one that is.
@@ -349,6 +352,26 @@ extension PartitionLog {
       switch result {
       case .success(let point): find([earlier, point.newest?.timestamp].compactMap(\.self).max())
       case .failure where layout != log.layout: self.newest(below: limit, unless: givenUp, completion: completion)
+      case .failure(let failure): completion(.failure(failure))
+      }
+    }
+  }
+
+  /// Like `newest`, if the record that the log remembers as its newest does not exist.
+  private func readNewest(
+    below limit: Offset, unless givenUp: Latch?, completion: @escaping (Result<TimestampedOffset?, LogFailure>) -> Void
+  ) {
+    var layout = log.layout
+    inTurn(unless: givenUp) { [self, decompressor] finish in
+      let search = log.newestLookup(below: limit)
+      layout = log.layout
+      look(
+        { (files) throws(LogFailure) in try search.perform(on: files, decompressor: decompressor) }, completion: finish)
+    } completion: { [self] (result: Result<Timestamp?, LogFailure>) in
+      switch result {
+      case .success(let time?): offset(atOrAfter: time, below: limit, unless: givenUp, completion: completion)
+      case .success(nil): completion(.success(nil))
+      case .failure where layout != log.layout: newest(below: limit, unless: givenUp, completion: completion)
       case .failure(let failure): completion(.failure(failure))
       }
     }
