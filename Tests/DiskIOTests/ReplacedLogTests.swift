@@ -34,6 +34,30 @@ struct ReplacedLogTests {
     try await log.answers { log, completion in log.perform(check, completion: completion) }
   }
 
+  @Test("a batch is salvaged from the first damaged copy although its replacements were damaged before they had it")
+  func damagedAgain() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (folder, place) = (try bench.folder(), Workbench.partition(0))
+    for count in [40, 20, 10, 5] {
+      let log = try await bench.open(folder, 0, Self.configuration)
+      _ = try await log.append((0..<count).map { _ in try batch(bytes: 50) })
+      try await log.close()
+      try folder.quarantine(place)
+    }
+    let log = try await bench.open(folder, 0, Self.configuration)
+    func isSalvaged(_ offset: Int64) async throws -> Bool {
+      try await log.answers { log, completion in
+        log.salvage(batchAt: Offset(offset), writtenIn: .zero) { completion(.success($0 != nil)) }
+      }
+    }
+    #expect(try await isSalvaged(39))
+    #expect(try folder.damagedCopies() == [place])
+    try folder.deleteDamagedCopies(of: place)
+    #expect(try await !isSalvaged(0))
+    #expect(try folder.damagedCopies().isEmpty)
+  }
+
   @Test("a replica that was put aside and begun anew between two pieces of a pass is read from its start, and is sound")
   func scrubbing() async throws {
     let bench = try Workbench()

@@ -4,6 +4,7 @@ repaired."""
 import json
 import os
 import random
+import shutil
 import signal
 import time
 import uuid
@@ -212,6 +213,20 @@ def test_an_unclean_election_counts_a_replica_with_a_rotten_batch(tmp_path, name
         elect = ("partitions", "elect", "--unclean", name)
         until("a candidate", lambda: b"broker 1 would lead with its log up to offset 3" in cluster.run(*elect).stdout)
         assert "broker 1 leads" in command(cluster, *elect, "--accept-loss")
+        assert [record.offset for record in until("its last record", lambda: read_records(cluster, name, 2))] == [2]
+
+
+def test_a_copy_that_was_set_aside_can_be_put_back_for_an_unclean_election(tmp_path, name):
+    with Cluster(tmp_path, "--brokers", "2") as cluster:
+        spoil_second_of_three(cluster, name, 50_000, on=(1, 2))
+        cluster.run("partitions", "verify", name)
+        (aside,) = until("a copy", lambda: list(cluster.data.glob("broker-1/data/*.damaged")))
+    shutil.rmtree(aside.with_suffix(""), ignore_errors=True)
+    aside.rename(aside.with_suffix(""))
+    shutil.rmtree(cluster.data / "broker-2" / "data" / aside.stem)
+    with Cluster(tmp_path, "--brokers", "2") as cluster:
+        elect = ("partitions", "elect", "--unclean", "--accept-loss", name)
+        until("a leader", lambda: cluster.run(*elect) and partition(cluster, name).leader_id == 1)
         assert [record.offset for record in until("its last record", lambda: read_records(cluster, name, 2))] == [2]
 
 

@@ -35,14 +35,15 @@ private struct Host: DiskInventory {
   @discardableResult
   mutating func assign(
     _ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5, isInDoubt: Bool = false,
-    namesFolder: Bool = true
+    namesFolder: Bool = true, others: [Int32] = [2]
   ) throws
     -> [String]
   {
     let own = folder.map { [ReplicaPlace(broker: BrokerID(1), folder: namesFolder ? $0 : nil)] } ?? []
     let state = PartitionState(
-      replicas: own + [ReplicaPlace(broker: BrokerID(2), folder: nil)],
-      isr: (inSync ? own.map(\.broker) : []) + [BrokerID(2)], leader: BrokerID(2), leaderEpoch: LeaderEpoch(epoch),
+      replicas: own + others.map { ReplicaPlace(broker: BrokerID($0), folder: nil) },
+      isr: (inSync ? own.map(\.broker) : []) + others.map { BrokerID($0) }, leader: BrokerID(2),
+      leaderEpoch: LeaderEpoch(epoch),
       epoch: .zero, isInDoubt: isInDoubt)
     let broker = BrokerRegistration(
       id: BrokerID(1), epoch: BrokerEpoch(registration), incarnation: first, listeners: [], rack: nil, folders: [],
@@ -53,6 +54,8 @@ private struct Host: DiskInventory {
     ]
     return handle(.metadataChanged(MetadataImage(snapshot: records, endOffset: .zero)))
   }
+
+  var canSpareCopies: Bool { roster.canSpareDamagedCopies(of: place, self) }
 
   @discardableResult
   mutating func handle(_ event: ReplicaRoster<Log>.Event) -> [String] {
@@ -92,6 +95,20 @@ struct ReplicaRosterTests {
     #expect(try host.assign(second) == [])
     #expect(try host.assign(second, epoch: 1) == ["update"])
     #expect(try host.assign(nil) == ["delete 2"])
+  }
+
+  @Test("damaged copies can be spared once the replica is whole again, or while two others are")
+  func spareCopies() throws {
+    var host = Host(copiesIn: first)
+    #expect(!host.canSpareCopies)
+    try host.assign(first, inSync: false)
+    #expect(!host.canSpareCopies)
+    try host.assign(first)
+    #expect(host.canSpareCopies)
+    host.damage = ReplicaDamage(rot.refusal("it"), leaderEpoch: .zero, registration: BrokerEpoch(5))
+    #expect(!host.canSpareCopies)
+    try host.assign(first, others: [2, 3])
+    #expect(host.canSpareCopies)
   }
 
   @Test("only metadata with the current registration counts")

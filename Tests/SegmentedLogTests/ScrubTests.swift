@@ -60,6 +60,19 @@ struct ScrubTests {
     #expect(found == [false, true, true])
   }
 
+  @Test("and from behind one in which any bit has flipped")
+  func salvageBehindFlip() throws {
+    let host = try SimulatedHost(LogConfiguration())
+    for _ in 0..<3 { try host.append(batch(2, bytes: 60), epoch: 3) }
+    try host.perform()
+    for bit in 0..<8 * (RecordBatchHeader.byteCount + 2) {
+      func flip() { withFile(.records(SegmentID(.zero)), of: host) { $0[bit / 8] ^= 1 << (bit % 8) } }
+      flip()
+      #expect(try host.disk.salvage(batchAt: Offset(2), writtenIn: LeaderEpoch(3)) != nil, "byte \(bit / 8)")
+      flip()
+    }
+  }
+
   @Test("a batch within a record's value is not salvaged")
   func salvageEmbedded() throws {
     var inner = batch()

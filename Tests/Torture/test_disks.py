@@ -382,6 +382,26 @@ def segments_of(cluster, machine, partition):
     return sorted((cluster.folder(machine) / "data" / name).glob("*.log"))
 
 
+def test_a_damaged_copy_makes_room_when_the_disk_fills_up(scratch):
+    with Cluster(scratch, disk_megabytes=64) as cluster:
+        writer = cluster.prepare()
+        writer.write_everywhere(count=15, size=20_000)
+        flip_a_bit(cluster, "broker-2", 0)
+        cluster.run("partitions", "verify", TOPIC)
+
+        def copies():
+            return list(cluster.folder("broker-2").glob("data/*.damaged"))
+
+        until("a copy that is set aside", copies)
+        cluster.wait_until_equal()
+        assert copies()
+        cluster.disks["broker-2"].fill()
+        until("its removal", lambda: not copies())
+        cluster.disks["broker-2"].empty()
+        cluster.wait_until_equal()
+        writer.verify()
+
+
 def flip_a_bit(cluster, machine, partition):
     """Flips a bit in a closed segment of the partition's log, after the first batch."""
     segments = segments_of(cluster, machine, partition)

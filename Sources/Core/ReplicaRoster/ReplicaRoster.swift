@@ -232,6 +232,13 @@ public struct ReplicaRoster<Log: ReplicaLog> {
       && (state.leaderEpoch > last.leaderEpoch || last.registration != registration)
   }
 
+  /// True if nothing needs to be salvaged from the replica's damaged copies: it is whole again, or two others are.
+  public func canSpareDamagedCopies(of place: TopicPartition, _ disks: any DiskInventory) -> Bool {
+    guard let state = applied?.partition(place) else { return false }
+    let whole = state.isr.filter { broker in !state.damaged.contains { $0.broker == broker } }
+    return whole.contains(id) && disks.damage(of: place) == nil || whole.count { $0 != id } >= 2
+  }
+
   /// Has the coordinator end the leader epoch in which a damaged log was last in service.
   private mutating func renewDamage(of place: TopicPartition, _ disks: any DiskInventory) {
     guard let damage = disks.damage(of: place), let served = entries[place]?.served, served != damage.term else {

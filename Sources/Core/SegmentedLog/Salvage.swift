@@ -18,19 +18,20 @@ extension LogStorage {
     var search = IndexSearch(storage: self, segment: extent)
     var place = try search.start(for: offset, scanner: &scanner)
     while place.offset <= offset {
-      guard case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) else {
-        guard let next = try scanner.nextWhole(after: place), try isAnchored(next, &scanner, &search) else {
-          return nil
+      var header: RecordBatchHeader?
+      if case .batch(let found) = try scanner.batch(at: place.position, expected: place.offset) { header = found }
+      if let header, try scanner.isChecksumValid(header, at: place.position) {
+        if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned {
+          return try bytes(.records(id), at: place.position, count: header.sizeInBytes)
         }
+        place.pass(header)
+      } else if let next = try scanner.nextWhole(after: place), try isAnchored(next, &scanner, &search) {
         place = next
-        continue
+      } else {
+        // The damage may be in its length or its number of records, so a damaged batch's header is the last resort.
+        guard let header else { return nil }
+        place.pass(header)
       }
-      if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned,
-        try scanner.isChecksumValid(header, at: place.position)
-      {
-        return try bytes(.records(id), at: place.position, count: header.sizeInBytes)
-      }
-      place.pass(header)
     }
     return nil
   }

@@ -4,7 +4,7 @@ public import Model
 internal import SegmentedLog
 
 /// The files of a damaged replica that was set aside. None is kept open, as they may be removed at any time.
-private struct DamagedFiles: LogStorage {
+struct DamagedFiles: LogStorage {
   let path: String
 
   func fileNames() throws(LogFailure) -> [String] { try SystemCalls.names(in: path) }
@@ -16,16 +16,30 @@ private struct DamagedFiles: LogStorage {
     return try SystemCalls.read(opened, at: position, into: buffer, name: file.name)
   }
 
+  /// The size of all batches; 0 if there is no such folder.
+  func recordsBytes() throws(LogFailure) -> Int {
+    guard try SystemCalls.size(path) != nil else { return 0 }
+    var bytes = 0
+    for case .records(let segment)? in try fileNames().map({ LogFile(name: $0) }) {
+      bytes += try size(of: .records(segment)) ?? 0
+    }
+    return bytes
+  }
+
   /// Only recovery needs it, which these files never see again.
   func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) { throw .closed }
 }
 
 extension PartitionLog {
-  /// Looks for a batch in the damaged log that this one has replaced. The result is nil if there is no intact one.
+  /// Looks for a batch in the damaged logs that this one has replaced. The result is nil if there is no intact one.
   public func salvage(batchAt offset: Offset, writtenIn epoch: LeaderEpoch, completion: @escaping (ByteSlice?) -> Void)
   {
-    look { (files) throws(LogFailure) in
-      try DamagedFiles(path: files.path + LogFolder.damagedSuffix).salvage(batchAt: offset, writtenIn: epoch)
+    look { (files) throws(LogFailure) -> [UInt8]? in
+      for suffix in LogFolder.damagedSuffixes {
+        let copy = DamagedFiles(path: files.path + suffix)
+        if let batch = try? copy.salvage(batchAt: offset, writtenIn: epoch) { return batch }
+      }
+      return nil
     } completion: {
       completion((try? $0.get()).map { ByteSlice($0) })
     }

@@ -57,7 +57,10 @@ public final class LogFolder: Sendable {
   private static let kind: UInt32 = 0x4e57_4644
   private static let identityName = "folder"
   private static let deletedSuffix = ".deleted"
-  static let damagedSuffix = ".damaged"
+  private static let damagedSuffix = ".damaged"
+  private static let earlierSuffix = ".earlier" + damagedSuffix
+  /// Those of a replica's damaged copies, the latest first.
+  static let damagedSuffixes = [damagedSuffix, earlierSuffix]
   private static let unknownSuffix = ".unknown"
   /// How long replicas that were set aside are kept, in seconds.
   private static let asideKept = 7 * 24 * 3600
@@ -246,13 +249,15 @@ public final class LogFolder: Sendable {
   public func partitions() throws(LogFailure) -> [TopicPartition] { try Self.partitions(in: path) }
 
   private static func partitions(in path: String) throws(LogFailure) -> [TopicPartition] {
-    try SystemCalls.names(in: path).compactMap { name in
-      guard name.utf8.count > 37, let topic = UUID128(String(name.prefix(36))), name.dropFirst(36).first == "-",
-        let index = Int32(name.dropFirst(37)), index >= 0
-      else { return nil }
-      let partition = TopicPartition(topic: topic, partition: PartitionIndex(index))
-      return partition.description == name ? partition : nil
-    }
+    try SystemCalls.names(in: path).compactMap { partition(named: $0) }
+  }
+
+  private static func partition(named name: String) -> TopicPartition? {
+    guard name.utf8.count > 37, let topic = UUID128(String(name.prefix(36))), name.dropFirst(36).first == "-",
+      let index = Int32(name.dropFirst(37)), index >= 0
+    else { return nil }
+    let partition = TopicPartition(topic: topic, partition: PartitionIndex(index))
+    return partition.description == name ? partition : nil
   }
 
   /// True if the replica's log has been created here and not been deleted or set aside since.
@@ -346,18 +351,36 @@ public final class LogFolder: Sendable {
   /// failure.
   public func delete(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
-    for suffix in [Self.damagedSuffix, Self.unknownSuffix] { try discard(folder + suffix) }
+    try deleteDamagedCopies(of: partition)
+    try discard(folder + Self.unknownSuffix)
     listed.remove(partition)
     if try SystemCalls.size(folder) != nil { try cache.journals.forget(partition) }
     try discard(folder)
   }
 
-  /// Sets a damaged replica's folder aside under another name, so that a new log can be created. Replaces any earlier
-  /// one. It is kept for a week.
+  /// Sets a damaged replica's folder aside under another name, so that a new log can be created. It is kept for a week.
+  /// So is the largest earlier copy if this one is smaller: it may have batches that were not copied again yet.
   public func quarantine(_ partition: TopicPartition) throws(LogFailure) {
     let folder = path + "/" + partition.description
-    if try SystemCalls.size(folder) != nil { try SystemCalls.setModified(folder, time(nil)) }
+    if try SystemCalls.size(folder) != nil {
+      try SystemCalls.setModified(folder, time(nil))
+      func bytes(_ suffix: String) throws(LogFailure) -> Int { try DamagedFiles(path: folder + suffix).recordsBytes() }
+      if try bytes(Self.damagedSuffix) > max(bytes(""), bytes(Self.earlierSuffix)) {
+        try rename(folder + Self.damagedSuffix, to: folder + Self.earlierSuffix)
+      }
+    }
     try setAside(partition, Self.damagedSuffix)
+  }
+
+  /// The partitions of which damaged copies have been set aside here.
+  public func damagedCopies() throws(LogFailure) -> Set<TopicPartition> {
+    let names = try SystemCalls.names(in: path).filter { $0.hasSuffix(Self.damagedSuffix) }
+    return Set(names.compactMap { Self.partition(named: String($0.prefix { $0 != "." })) })
+  }
+
+  /// Deletes a partition's damaged copies before their week is over.
+  public func deleteDamagedCopies(of partition: TopicPartition) throws(LogFailure) {
+    for suffix in Self.damagedSuffixes { try discard(path + "/" + partition.description + suffix) }
   }
 
   /// Sets aside a replica that the metadata does not place here. It was deleted or moved while the broker was away, or

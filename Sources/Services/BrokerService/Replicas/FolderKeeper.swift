@@ -11,6 +11,7 @@ final class FolderKeeper {
   private static let workersCount = 4
   private static let openedTogetherMax = 64
   private static let check = Duration.seconds(1)
+  private static let roomCheck = Duration.seconds(5)
   private static let asideCheck = Duration.seconds(3600)
   /// A disk hangs if a write outlasts this many checks. Unlike a time, their number does not grow while the process is
   /// paused.
@@ -23,6 +24,8 @@ final class FolderKeeper {
   let folder: LogFolder
   /// Called with the outcome of `open`.
   var onOpened: (TopicPartition, Result<OpenedLog, LogFailure>) -> Void = { _, _ in }
+  /// Asked before a replica's damaged copies are deleted to make room.
+  var canSpareCopies: (TopicPartition) -> Bool = { _ in false }
   private let health: DiskHealth
   private let logger: Logger
   private let loop: EventLoop
@@ -34,6 +37,7 @@ final class FolderKeeper {
   private var unmarked: [(place: TopicPartition, completion: (Result<Void, LogFailure>) -> Void)] = []
   private var isMarking = false
   private var isTidying = false
+  private var isMakingRoom = false
   private var isClosed = false
   private var timers: [LoopTimer] = []
 
@@ -49,6 +53,7 @@ final class FolderKeeper {
     checkDisk()
     timers = [
       loop.schedule(every: Self.check) { [weak self] in self?.checkDisk() },
+      loop.schedule(every: Self.roomCheck) { [weak self] in self?.makeRoom() },
       // What the start has taken back is aside again by then.
       loop.schedule(after: .seconds(60)) { [weak self] in self?.removeExpiredSetAside() },
       loop.schedule(every: Self.asideCheck) { [weak self] in self?.removeExpiredSetAside() },
@@ -153,6 +158,27 @@ final class FolderKeeper {
     guard wasFull, space.free >= min(roomMin, space.total / 20) else { return }
     try folder.probeRoom()
     health.hasRoom(folder.id)
+  }
+
+  /// Deletes the damaged copies that can be spared, if the disk is nearly full. Each may be as large as its replica, and
+  /// so keep that from being fetched again.
+  private func makeRoom() {
+    guard !isMakingRoom, health.failure(of: folder.id) == nil, health.lacksRoom(folder.id) else { return }
+    isMakingRoom = true
+    run { folder throws(LogFailure) in
+      try folder.damagedCopies()
+    } completion: { [weak self] outcome in
+      guard let self, !isClosed else { return }
+      let spare = ((try? outcome.get()) ?? []).filter(canSpareCopies)
+      run { [logger] folder throws(LogFailure) in
+        for place in spare {
+          try folder.deleteDamagedCopies(of: place)
+          logger.warning("damaged copy deleted to make room", ["partition": "\(place)"])
+        }
+      } completion: { [weak self] _ in
+        self?.isMakingRoom = false
+      }
+    }
   }
 
   private func removeExpiredSetAside() {

@@ -40,7 +40,12 @@ final class ReplicaDirectory: DiskInventory {
     self.metrics = metrics
     self.logger = logger
     self.loop = loop
-    for keeper in keepers.values { keeper.onOpened = { [weak self] in self?.handle(.opened($0, $1)) } }
+    for keeper in keepers.values {
+      keeper.onOpened = { [weak self] in self?.handle(.opened($0, $1)) }
+      keeper.canSpareCopies = { [weak self] place in
+        self.map { $0.roster.canSpareDamagedCopies(of: place, $0) } ?? false
+      }
+    }
   }
 
   /// Starts watching the disks.
