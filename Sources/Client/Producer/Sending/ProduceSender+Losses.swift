@@ -130,7 +130,8 @@ extension ProduceSender {
     _ channel: Channel, _ partition: TopicPartition, _ end: AcknowledgedEnd,
     completion: @escaping @Sendable (LossFinding) -> Void
   ) {
-    Task { completion(await finding(channel, partition, end)) }
+    // The application may be blocking Swift's own threads, of which a small machine has one.
+    Task(executorPreference: channel.loop) { completion(await finding(channel, partition, end)) }
   }
 
   private static func finding(
