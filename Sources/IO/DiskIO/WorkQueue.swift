@@ -105,7 +105,7 @@ final class NamedThread: @unchecked Sendable {
         start.body()
         return nil
       }, start.toOpaque())
-    precondition(result == 0, "the system has no thread left for \(name)")
+    requireThread(name, result)
   }
 
   /// Waits for the thread to end.

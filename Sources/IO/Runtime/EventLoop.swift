@@ -107,7 +107,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     precondition(!started, "loop \(name) was started twice")
     started = true
     let me = Unmanaged.passRetained(self).toOpaque()
-    must(-pthread_create(&pthread, nil, threadBody, me), "start a thread")
+    requireThread(name, pthread_create(&pthread, nil, threadBody, me))
   }
 
   /// Closes everything on the loop and waits for its thread to end. Drops jobs that have not run yet.

@@ -1,4 +1,5 @@
 internal import CUV
+internal import Glibc
 
 /// An operating system error, with the operation that failed.
 public struct RuntimeError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -33,4 +34,14 @@ func check(_ result: Int32, _ operation: @autoclosure () -> String) throws(Runti
 /// Traps if a libuv result is an error. For calls that fail only if this module misuses libuv.
 func must(_ result: Int32, _ operation: StaticString) {
   precondition(result >= 0, "\(operation): \(String(cString: uv_strerror(result)))")
+}
+
+/// Ends the process, and says why, unless `result` of `pthread_create` is success. Nothing works without its thread.
+public func requireThread(_ name: String, _ result: Int32) {
+  guard result != 0 else { return }
+  let text =
+    "cannot start thread \(name): \(String(cString: strerror(result))). Raise the limit on tasks (ulimit -u, TasksMax=) "
+    + "or on memory, or lower the setting `loops`.\n"
+  _ = write(STDERR_FILENO, text, text.utf8.count)
+  _exit(1)
 }
