@@ -1,6 +1,7 @@
 """With a full disk, changes are refused with a clear message, acknowledged data stays readable, and freeing space
 repairs everything."""
 
+import contextlib
 import itertools
 import os
 import resource
@@ -86,6 +87,20 @@ def consume(cluster):
     request = broker.ConsumeRequest(partitions=places, until_end=True)
     answers = cluster.broker().Consume(request, timeout=20, wait_for_ready=True)
     return {record.offset: record.value for answer in answers for record in answer.records}
+
+
+def test_a_disk_that_tells_no_size_does_not_count_as_full(scratch):
+    with contextlib.ExitStack() as stack:
+        cluster = Nodes(scratch, environment={"NEWSWIRE_COMPACTION_CHECK_INTERVAL": "500ms"})
+        cluster.prepare()
+        stack.callback(SmallDisk(cluster.folder("broker") / "data", 0).unmount)
+        stack.callback(cluster.kill_all)
+        cluster.start_nodes()
+        cluster.create_topic("orders", **{"cleanup.policy": "compact", "segment.bytes": "100000"})
+        request = broker.ProduceRequest(topic="orders", records=[types.Record(key=b"k", value=bytes(30_000))])
+        for _ in range(20):
+            cluster.broker().Produce(request, timeout=10, wait_for_ready=True)
+        until("a compaction", lambda: len(consume(cluster)) < 10, 15)
 
 
 def test_a_limit_on_the_size_of_files_is_like_a_full_disk(scratch):

@@ -34,6 +34,21 @@ struct LogFolderTests {
     #expect(first.path == bench.path)
   }
 
+  @Test("a replica that is a link to another file system is refused, as syncing this one would miss it")
+  func linkedReplica() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    try await bench.open(folder).close()
+    folder.release()
+    let (replica, elsewhere) = ("\(bench.path)/\(Workbench.partition(0))", "/dev/shm/newswire-\(UUID())")
+    defer { try? FileManager.default.removeItem(atPath: elsewhere) }
+    try FileManager.default.moveItem(atPath: replica, toPath: elsewhere)
+    try FileManager.default.createSymbolicLink(atPath: replica, withDestinationPath: elsewhere)
+    let failure = #expect(throws: LogFailure.self) { try bench.folder() }
+    #expect(failure?.description.contains("is on another file system") == true)
+  }
+
   @Test("any flipped bit in a folder's identity is mended")
   func mendedIdentity() throws {
     let bench = try Workbench()

@@ -198,10 +198,12 @@ enum SystemCalls {
     guard fsync(descriptor) == 0 else { throw failedSync(path) }
   }
 
-  /// The size of the folder's disk and its free space, in bytes. Without inodes for a log, no space is of use.
-  static func space(of folder: String) throws(LogFailure) -> (total: Int, free: Int) {
+  /// The size of the folder's disk and its free space, in bytes. Without inodes for a log, no space is of use. Nil if
+  /// the file system does not tell, like ramfs.
+  static func space(of folder: String) throws(LogFailure) -> (total: Int, free: Int)? {
     var status = statvfs()
     guard statvfs(folder, &status) == 0 else { throw failure("looking at", folder) }
+    guard status.f_blocks > 0 else { return nil }
     let lacksInodes = status.f_files > 0 && status.f_favail < 8
     return (Int(status.f_blocks) * Int(status.f_frsize), lacksInodes ? 0 : Int(status.f_bavail) * Int(status.f_frsize))
   }
@@ -285,13 +287,18 @@ enum SystemCalls {
   }
 
   /// The size of a file in bytes; nil if it does not exist.
-  static func size(_ path: String) throws(LogFailure) -> Int? {
+  static func size(_ path: String) throws(LogFailure) -> Int? { try status(of: path).map { Int($0.st_size) } }
+
+  /// The file system that holds `path`, or what it links to; nil if that does not exist.
+  static func device(of path: String) throws(LogFailure) -> dev_t? { try status(of: path)?.st_dev }
+
+  private static func status(of path: String) throws(LogFailure) -> stat? {
     var status = stat()
     guard stat(path, &status) == 0 else {
       if errno == ENOENT { return nil }
       throw failure("looking at", path)
     }
-    return Int(status.st_size)
+    return status
   }
 
   /// The folder's modification time, in seconds since 1970.

@@ -53,7 +53,7 @@ final class MetadataLog {
     guard !folder.hasReserve, !isReserving else { return }
     isReserving = true
     runOffLoop(thread.loop) { [folder] in
-      if (try? folder.space().free) ?? 0 >= Self.reservingFreeMin { folder.restoreReserve() }
+      if (try? folder.space()?.free ?? .max) ?? 0 >= Self.reservingFreeMin { folder.restoreReserve() }
     } completion: { [self] in
       isReserving = false
     }

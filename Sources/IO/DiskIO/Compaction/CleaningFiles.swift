@@ -39,7 +39,7 @@ final class CleaningFiles: CompactionStorage {
 
   func write(_ bytes: UnsafeRawBufferPointer, to file: LogFile, at position: Int) throws(LogFailure) {
     guard let descriptor = made[file] else { return }
-    guard try SystemCalls.space(of: files.path).free - bytes.count >= min(position, Self.spareBytesMax) else {
+    if let free = try SystemCalls.space(of: files.path)?.free, free - bytes.count < min(position, Self.spareBytesMax) {
       throw .diskFull(operation: "writing", file: files.path(file))
     }
     try SystemCalls.write(descriptor, bytes, at: position, file: files.path(file))

@@ -114,9 +114,22 @@ public final class LogFolder: Sendable {
     }
     try restoreUnknown()
     try removeEmpty()
-    try listed.read(with: try Self.partitions(in: path))
+    let partitions = try Self.partitions(in: path)
+    try requireOneFileSystem(partitions)
+    try listed.read(with: partitions)
     try JournalReplay.run(in: path)
     cache.reserve.keep()
+  }
+
+  /// Many logs are synced at once by syncing the folder's file system, which would miss a replica on another one.
+  private func requireOneFileSystem(_ partitions: [TopicPartition]) throws(LogFailure) {
+    let own = try SystemCalls.device(of: path)
+    for folder in partitions.lazy.map({ [path] in "\(path)/\($0)" }) {
+      guard let device = try SystemCalls.device(of: folder), device != own else { continue }
+      throw .wrongFolder(
+        "\(folder) is on another file system or subvolume, where its records may not be synced: move it back, and add the "
+          + "other disk to data.folders")
+    }
   }
 
   /// Restores replicas that were set aside, because the metadata may be complete again.
@@ -214,8 +227,8 @@ public final class LogFolder: Sendable {
     return (id, UUID128(bytes: body.dropFirst(16)))
   }
 
-  /// The size of the folder's disk and its free space, in bytes.
-  public func space() throws(LogFailure) -> (total: Int, free: Int) { try SystemCalls.space(of: path) }
+  /// The size of the folder's disk and its free space, in bytes; nil if it does not tell.
+  public func space() throws(LogFailure) -> (total: Int, free: Int)? { try SystemCalls.space(of: path) }
 
   /// Throws unless a megabyte can be written. `space` does not show a quota that is used up.
   public func probeRoom() throws(LogFailure) {

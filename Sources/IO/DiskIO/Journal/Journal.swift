@@ -288,7 +288,7 @@ final class Journal: Sendable {
 
   /// How large a file may become now: it takes at most a hundredth of the free space.
   private func room() throws(LogFailure) -> Int {
-    min(try SystemCalls.space(of: folder).free / 100, Self.rotationBytes.upperBound)
+    min((try SystemCalls.space(of: folder)?.free ?? 0) / 100, Self.rotationBytes.upperBound)
   }
 
   private func lengthen(_ half: Int, _ path: String) {

@@ -152,10 +152,11 @@ final class FolderKeeper {
   private static func tidy(_ folder: LogFolder, _ health: DiskHealth) throws(LogFailure) {
     let wasFull = health.fullFolders.contains(folder.id)
     let space = try folder.space()
-    health.note(folder.id, roomBytes: space.free - space.total / 10)
+    if let space { health.note(folder.id, roomBytes: space.free - space.total / 10) }
+    let free = space?.free ?? .max
     if folder.hasUnnotedRemovals { try folder.noteRemoved() }
-    if !folder.hasReserve, space.free >= reservingMin { folder.restoreReserve() }
-    guard wasFull, space.free >= min(roomMin, space.total / 20) else { return }
+    if !folder.hasReserve, free >= reservingMin { folder.restoreReserve() }
+    guard wasFull, free >= min(roomMin, (space?.total ?? 0) / 20) else { return }
     try folder.probeRoom()
     health.hasRoom(folder.id)
   }
