@@ -216,7 +216,7 @@ def test_an_unclean_election_counts_a_replica_with_a_rotten_batch(tmp_path, name
         assert [record.offset for record in until("its last record", lambda: read_records(cluster, name, 2))] == [2]
 
 
-def test_a_copy_that_was_set_aside_can_be_put_back_for_an_unclean_election(tmp_path, name):
+def test_a_copy_that_was_set_aside_can_be_put_back_when_the_others_are_lost(tmp_path, name):
     with Cluster(tmp_path, "--brokers", "2") as cluster:
         spoil_second_of_three(cluster, name, 50_000, on=(1, 2))
         cluster.run("partitions", "verify", name)
@@ -226,7 +226,8 @@ def test_a_copy_that_was_set_aside_can_be_put_back_for_an_unclean_election(tmp_p
     shutil.rmtree(cluster.data / "broker-2" / "data" / aside.stem)
     with Cluster(tmp_path, "--brokers", "2") as cluster:
         elect = ("partitions", "elect", "--unclean", "--accept-loss", name)
-        until("a leader", lambda: cluster.run(*elect) and partition(cluster, name).leader_id == 1)
+        # If broker 1 was in sync again before the stop, the election has nothing to do.
+        until("a leader", lambda: cluster.run(*elect).returncode == 0 and partition(cluster, name).leader_id == 1)
         assert [record.offset for record in until("its last record", lambda: read_records(cluster, name, 2))] == [2]
 
 

@@ -18,22 +18,31 @@ extension LogStorage {
     var search = IndexSearch(storage: self, segment: extent)
     var place = try search.start(for: offset, scanner: &scanner)
     while place.offset <= offset {
-      var header: RecordBatchHeader?
-      if case .batch(let found) = try scanner.batch(at: place.position, expected: place.offset) { header = found }
-      if let header, try scanner.isChecksumValid(header, at: place.position) {
-        if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned {
+      if case .batch(let header) = try scanner.batch(at: place.position, expected: place.offset) {
+        if place.offset == offset, header.leaderEpoch == epoch, !header.isCleaned,
+          try scanner.isChecksumValid(header, at: place.position)
+        {
           return try bytes(.records(id), at: place.position, count: header.sizeInBytes)
         }
-        place.pass(header)
-      } else if let next = try scanner.nextWhole(after: place), try isAnchored(next, &scanner, &search) {
-        place = next
-      } else {
-        // The damage may be in its length or its number of records, so a damaged batch's header is the last resort.
-        guard let header else { return nil }
-        place.pass(header)
+        if try leadsOn(header, at: place, &scanner) {
+          place.pass(header)
+          continue
+        }
       }
+      guard let next = try scanner.nextWhole(after: place), try isAnchored(next, &scanner, &search) else { return nil }
+      place = next
     }
     return nil
+  }
+
+  /// False if the batch's length or its number of records may be what is damaged.
+  private func leadsOn(
+    _ header: RecordBatchHeader, at place: LogPosition, _ scanner: inout SegmentScanner<Self>
+  ) throws(LogFailure) -> Bool {
+    var next = place
+    next.pass(header)
+    guard case .invalid = try scanner.batch(at: next.position, expected: next.offset) else { return true }
+    return try scanner.isChecksumValid(header, at: place.position)
   }
 
   /// True if the batches from `start` on lead to an indexed one or to the file's end. One in a record's value does not.

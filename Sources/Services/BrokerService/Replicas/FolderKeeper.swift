@@ -32,6 +32,8 @@ final class FolderKeeper {
   private let workers = FolderWorkers(count: workersCount)
   /// Deletions leave workers free: a new topic must not wait for the thousands of logs of an old one.
   private let deletions = Turns(atOnce: workersCount / 2)
+  /// A copy that is found to be spare must not be replaced by another before it is deleted.
+  private let damagedCopies = Turns(atOnce: 1)
   private var unopened: ArraySlice<(partition: TopicPartition, configuration: LogConfiguration)> = []
   private var openingCount = 0
   private var unmarked: [(place: TopicPartition, completion: (Result<Void, LogFailure>) -> Void)] = []
@@ -112,6 +114,19 @@ final class FolderKeeper {
     }
   }
 
+  /// Sets a damaged replica's folder aside.
+  func quarantine(_ place: TopicPartition, completion: @escaping (Result<Void, LogFailure>) -> Void) {
+    damagedCopies.add { [self] done in
+      guard !isClosed else { return done() }
+      run { folder throws(LogFailure) in
+        try folder.quarantine(place)
+      } completion: { outcome in
+        done()
+        completion(outcome)
+      }
+    }
+  }
+
   /// Opens or creates a log, together with others: there may be thousands.
   func open(_ place: TopicPartition, _ configuration: LogConfiguration) {
     unopened.append((place, configuration))
@@ -169,15 +184,23 @@ final class FolderKeeper {
     run { folder throws(LogFailure) in
       try folder.damagedCopies()
     } completion: { [weak self] outcome in
-      guard let self, !isClosed else { return }
-      let spare = ((try? outcome.get()) ?? []).filter(canSpareCopies)
-      run { [logger] folder throws(LogFailure) in
-        for place in spare {
-          try folder.deleteDamagedCopies(of: place)
-          logger.warning("damaged copy deleted to make room", ["partition": "\(place)"])
-        }
-      } completion: { [weak self] _ in
-        self?.isMakingRoom = false
+      guard let self else { return }
+      for place in (try? outcome.get()) ?? [] { deleteCopiesIfSpare(of: place) }
+      damagedCopies.add { done in
+        self.isMakingRoom = false
+        done()
+      }
+    }
+  }
+
+  private func deleteCopiesIfSpare(of place: TopicPartition) {
+    damagedCopies.add { [self] done in
+      guard !isClosed, canSpareCopies(place) else { return done() }
+      run { folder throws(LogFailure) in
+        try folder.deleteDamagedCopies(of: place)
+      } completion: { [logger] outcome in
+        if case .success = outcome { logger.warning("damaged copy deleted to make room", ["partition": "\(place)"]) }
+        done()
       }
     }
   }

@@ -132,9 +132,7 @@ final class ReplicaDirectory: DiskInventory {
 
   private func quarantine(_ place: TopicPartition, in id: UUID128) {
     guard let keeper = keepers[id] else { return }
-    keeper.run { folder throws(LogFailure) in
-      try folder.quarantine(place)
-    } completion: { [weak self, logger] outcome in
+    keeper.quarantine(place) { [weak self, logger] outcome in
       if case .success = outcome {
         logger.info("damaged replica put aside", ["partition": "\(place)", "folder": "\(keeper.folder.path)"])
       }
