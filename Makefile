@@ -116,9 +116,11 @@ test-untimed: build
 test-timed: build
 	$(PYTEST) --numprocesses 2 -m timed $(SIDE_BY_SIDE)
 
+POWER_FAILURES := Tests/Crashes/test_power_failure.py Tests/Crashes/test_file_systems.py
+
 .PHONY: test-power-failure
 test-power-failure: build
-	$(PYTEST) Tests/PowerFailure Tests/Crashes/test_power_failure.py
+	$(PYTEST) Tests/PowerFailure $(POWER_FAILURES)
 
 .PHONY: test-end-to-end
 test-end-to-end: build
@@ -144,7 +146,7 @@ test-interop: build
 
 .PHONY: test-crashes
 test-crashes: build
-	$(PYTEST) Tests/Crashes --ignore=Tests/Crashes/test_power_failure.py
+	$(PYTEST) Tests/Crashes $(addprefix --ignore=,$(POWER_FAILURES))
 
 .PHONY: test-torture
 test-torture: build

@@ -255,11 +255,19 @@ int sync_file_range(int fd, off_t at, off_t count, unsigned flags) {
 
 int fdatasync(int fd) { return synced(SYS_fdatasync, fd); }
 
-int fsync(int fd) { return synced(SYS_fsync, fd); }
+// A sync of the whole disk lasts from syncfs to fstatvfs. It counts as one, although some file systems need an fsync too.
+static _Thread_local bool is_syncing_whole;
 
-int syncfs(int fd) { return synced(SYS_syncfs, fd); }
+int fsync(int fd) { return is_syncing_whole ? (int)syscall(SYS_fsync, fd) : synced(SYS_fsync, fd); }
+
+int syncfs(int fd) {
+  int result = synced(SYS_syncfs, fd);
+  is_syncing_whole = result == 0;
+  return result;
+}
 
 int fstatvfs(int fd, struct statvfs *status) {
+  is_syncing_whole = false;
   static int (*real)(int, struct statvfs *);
   if (real == NULL) real = (int (*)(int, struct statvfs *))dlsym(RTLD_NEXT, "fstatvfs");
   int result = real(fd, status);

@@ -2,16 +2,13 @@
 
 import random
 import time
-from concurrent.futures import ThreadPoolExecutor
 
-import grpc
 import pytest
 
 from Crashes.load import BrokenPromise, Load
 from Crashes.nodes import SERVICES, DidNotStart, Nodes
-from Crashes.rounds import crash_again_and_again
-from Harness.cluster import size_of, until
-from Harness.stubs import broker, types
+from Crashes.rounds import crash_again_and_again, crash_while_writing
+from Harness.cluster import size_of
 
 
 # A group coordinator's data is stored on the broker, so both machines fail together.
@@ -68,43 +65,14 @@ def test_the_check_notices_when_a_sync_does_nothing(scratch, seed, service, sync
         print(noticed.value)
 
 
-def lose_power_while_writing(cluster, seed, value_bytes, rounds, requests=3, pause=0):
-    """Sends requests of 200 records with keys to the topic `wide`, and checks after each power failure."""
+def lose_power_while_writing(cluster, seed, **load):
     chance = random.Random(seed)
-    acknowledged = set()
 
-    def write_until_killed():
-        for _ in range(1000):
-            keys = [chance.randbytes(8) for _ in range(200)]
-            records = [types.Record(key=key, value=bytes(value_bytes)) for key in keys]
-            request = broker.ProduceRequest(topic="wide", acks=broker.ACKS_ALL, records=records)
-            try:
-                places = cluster.broker().Produce(request, timeout=10).partitions
-            except grpc.RpcError:
-                return
-            if not any(place.HasField("error") for place in places):
-                acknowledged.update(keys)
-            time.sleep(pause)
+    def crash():
+        cluster.kill("broker")
+        cluster.lose_power("broker", chance.choice(["lost", "pages"]), chance.random())
 
-    def stored():
-        whole = broker.ConsumePartition(topic="wide", beginning=True)
-        request = broker.ConsumeRequest(partitions=[whole], until_end=True)
-        answers = list(cluster.broker().Consume(request, timeout=30, wait_for_ready=True))
-        assert not [answer.error for answer in answers if answer.HasField("error")]
-        return {record.key for answer in answers for record in answer.records}
-
-    with ThreadPoolExecutor() as pool:
-        for _ in range(rounds):
-            wanted = len(acknowledged) + 200 * requests
-            writer = pool.submit(write_until_killed)
-            until("the requests", lambda: len(acknowledged) >= wanted)
-            time.sleep(chance.uniform(0, 0.05))
-            cluster.kill("broker")
-            writer.result()
-            cluster.lose_power("broker", chance.choice(["lost", "pages"]), chance.random())
-            cluster.revive("broker")
-            cluster.wait_until_serving()
-            assert acknowledged <= stored()
+    crash_while_writing(cluster, chance, crash, **load)
 
 
 def test_logs_that_take_their_checkpoints_together_survive_power_failures(scratch, seed):

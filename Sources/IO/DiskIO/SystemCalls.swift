@@ -208,6 +208,13 @@ enum SystemCalls {
     return (Int(status.f_blocks) * Int(status.f_frsize), lacksInodes ? 0 : Int(status.f_bavail) * Int(status.f_frsize))
   }
 
+  /// True if the folder is known to be on an ext4 file system without a journal.
+  static func lacksJournal(_ folder: String) -> Bool {
+    guard let descriptor = try? openFolder(folder) else { return false }
+    defer { close(descriptor) }
+    return newswire_lacks_journal(descriptor) == 1
+  }
+
   /// The parent folder of `path`.
   static func parent(of path: String) -> String {
     let whole = path.split(separator: "/").dropLast().joined(separator: "/")

@@ -73,6 +73,9 @@ final class MetadataLog {
   static func open(folder path: String, loop: EventLoop, logger: Logger) async throws -> LoopBound<Restored> {
     var random = SystemRandom()
     let folder = try LogFolder(path: path, random: &random)
+    if let risk = folder.fileSystemRisk {
+      logger.warning("unsafe file system", ["folder": "\(path)", "cause": "\(risk)"])
+    }
     if folder.hasLostWrites {
       logger.error(
         "journal damaged: the metadata may lack its last changes, and counts as a backup", ["folder": "\(path)"])

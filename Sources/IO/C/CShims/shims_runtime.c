@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <linux/magic.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -14,8 +16,11 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -92,8 +97,26 @@ int newswire_local_address(int fd, char *host, size_t host_size, int *port) {
   return numeric(&address, length, host, host_size, port);
 }
 
+int newswire_lacks_journal(int fd) {
+  struct statfs system;
+  struct stat file;
+  if (fstatfs(fd, &system) != 0 || fstat(fd, &file) != 0) return -errno;
+  if (system.f_type != EXT4_SUPER_MAGIC) return 0;
+  char path[PATH_MAX], device[PATH_MAX] = "", task[8] = "";
+  snprintf(path, sizeof path, "/sys/dev/block/%u:%u", major(file.st_dev), minor(file.st_dev));
+  if (readlink(path, device, sizeof device - 1) < 0) return -errno;
+  snprintf(path, sizeof path, "/sys/fs/ext4/%s/journal_task", basename(device));
+  int attribute = open(path, O_RDONLY | O_CLOEXEC);
+  if (attribute < 0) return -errno;
+  int result = read(attribute, task, sizeof task - 1) < 0 ? -errno : strcmp(task, "<none>\n") == 0;
+  close(attribute);
+  return result;
+}
+
 int newswire_sync_file_system(int fd) {
   if (syncfs(fd) != 0) return -errno;
+  // Without a journal, ext4 writes the inodes only after it has flushed the disk's cache. Any fsync flushes that again.
+  if (newswire_lacks_journal(fd) != 0 && fsync(fd) != 0) return -errno;
   // A file system that became read-only after an error syncs nothing, which older kernels report as success.
   struct statvfs status;
   if (fstatvfs(fd, &status) != 0) return -errno;

@@ -230,6 +230,12 @@ public final class LogFolder: Sendable {
   /// The size of the folder's disk and its free space, in bytes; nil if it does not tell.
   public func space() throws(LogFailure) -> (total: Int, free: Int)? { try SystemCalls.space(of: path) }
 
+  /// Why the folder's file system is a bad place for data, and what to do; nil if nothing is known against it.
+  public var fileSystemRisk: String? {
+    SystemCalls.lacksJournal(path)
+      ? "ext4 without a journal can lose synced files in a power failure: add one (tune2fs -j), or use XFS" : nil
+  }
+
   /// Throws unless a megabyte can be written. `space` does not show a quota that is used up.
   public func probeRoom() throws(LogFailure) {
     let file = path + "/probe"

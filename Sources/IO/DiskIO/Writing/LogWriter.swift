@@ -68,6 +68,9 @@ final class LogWriter: @unchecked Sendable {
   private var unsynced: (segment: SegmentID, file: FileReference)? {
     didSet { if (unsynced == nil) != (oldValue == nil) { files.countUnsynced(unsynced == nil ? -1 : 1) } }
   }
+  /// A new segment whose file has not been synced yet. That must be done before a manifest names it: a sync of its folder
+  /// covers the name, but on some file systems not the file.
+  private var created: SegmentID?
   private var run: WriteRun?
   private var wantedSync: (through: LogPosition, generation: UInt32)?
   /// True if the disk has been started on all writes so far.
@@ -202,6 +205,8 @@ final class LogWriter: @unchecked Sendable {
       }
     case .manifest(let checkpoint, let bytes):
       attempt(passed.generation) { () throws(LogFailure) in
+        if let created = self.created { try self.syncRecords(of: created) }
+        self.created = nil
         try SystemCalls.replace(LogFile.manifest.name, in: self.files.path, with: bytes)
         return .checkpointed(checkpoint)
       }
@@ -238,6 +243,7 @@ final class LogWriter: @unchecked Sendable {
     let keepsOld = areFrequent && !checkpoint.isClean && files.reserve.isKept
     return attemptStep { () throws(LogFailure) in
       try whole.get()
+      self.created = nil
       try SystemCalls.replaceWithTemporary(LogFile.manifest.name, in: self.files.path, keepsOld: keepsOld)
     }
   }
@@ -423,6 +429,7 @@ final class LogWriter: @unchecked Sendable {
         files.forget(file)
         _ = try files.create(file)
       }
+      created = segment
     case .replaceIndex(let file, let bytes):
       try SystemCalls.replace(file.name, in: files.path, with: bytes)
       files.forget(file)
@@ -474,6 +481,7 @@ final class LogWriter: @unchecked Sendable {
   private func remove(_ segments: [SegmentID]) throws(LogFailure) {
     for segment in segments {
       if unsynced?.segment == segment { unsynced = nil }
+      if created == segment { created = nil }
       // On a full disk, the next write needs the space at once.
       if removed.count < Self.removedMax, files.reserve.isKept, let file = try? files.open(.records(segment)),
         files.canSpare(file)

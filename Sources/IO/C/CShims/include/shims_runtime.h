@@ -34,6 +34,9 @@ void newswire_flush_thread_cache(void);
 int newswire_peer_address(int fd, char *host, size_t host_size, int *port);
 int newswire_local_address(int fd, char *host, size_t host_size, int *port);
 
+/// 1 if `fd` is on an ext4 file system without a journal, otherwise 0. Negative errno if that is unknown.
+int newswire_lacks_journal(int fd);
+
 /// Syncs the whole file system that contains `fd`. Negative errno on failure.
 int newswire_sync_file_system(int fd);
 
