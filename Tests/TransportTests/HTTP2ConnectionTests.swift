@@ -236,12 +236,41 @@ struct HTTP2ConnectionTests {
     }
   }
 
+  /// After how many milliseconds a turn that does not end lets the next one begin.
+  private func patience() async throws -> [Int] {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, _, journal in
+        let budget = MemoryBudget(bytesMax: 0)
+        var turns = ConnectionTurns { _ in budget }
+        let given = (0...1000).filter {
+          turns.beginRound(at: Instant(0) + .milliseconds($0))
+          return turns.give(to: connection, requestBytes: 1 << 20, at: Instant(0) + .milliseconds($0))
+        }
+        for time in given.dropFirst().prefix(1) { journal.add("\(time)") }
+        connection.close("done")
+      })
+    return journal.all.compactMap { Int($0) }
+  }
+
+  @Test("holds up the next one for longer as the memory runs out")
+  func patienceWithLittleMemory() async {
+    await #expect(processExitsWith: .success) {
+      var waits: [Int] = []
+      for _ in 0..<3 {
+        MemoryBudget.received.add(65 << 20)
+        waits += try await Self().patience()
+      }
+      #expect(waits == [50, 250, 1000])
+    }
+  }
+
   @Test(
     "counts as fast while its turns are short on average",
     arguments: [
       ([], SenderPace.unknown), ([1], .fast), ([25], .slow),
       // A stall of the machine, and a link that has become slow.
-      (Array(repeating: 1, count: 100) + [250], .fast), (Array(repeating: 1, count: 100) + [250, 250, 250], .slow),
+      (Array(repeating: 1, count: 100) + [1000], .fast), (Array(repeating: 1, count: 100) + [250, 250, 250], .slow),
       // Requests that have arrived while it waited, and a link that has become fast.
       ([250, 1, 1, 1], .slow), (Array(repeating: 250, count: 100) + Array(repeating: 1, count: 21), .fast),
     ] as [([Int], SenderPace)])

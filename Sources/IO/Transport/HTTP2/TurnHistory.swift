@@ -14,6 +14,8 @@ struct TurnHistory {
   private static let allowance = Duration.milliseconds(25)
   /// A sender whose pace changes is not judged by more of its past than this.
   private static let creditMax = Duration.milliseconds(500)
+  /// A longer turn counts as this long, so that one stall does not use up all credit.
+  private static let lengthMax = Duration.milliseconds(250)
 
   /// How much less than their allowance the turns have taken.
   private var credit = Duration.zero
@@ -21,7 +23,7 @@ struct TurnHistory {
 
   /// Notes a turn of that length.
   mutating func add(_ length: Duration) {
-    credit = min(max(credit + Self.allowance - length, .zero - Self.creditMax), Self.creditMax)
+    credit = min(max(credit + Self.allowance - min(length, Self.lengthMax), .zero - Self.creditMax), Self.creditMax)
     pace = credit > .zero ? .fast : .slow
   }
 }

@@ -14,9 +14,15 @@ struct ConnectionTurns {
     let bytes: Int
   }
 
-  /// A client that takes longer may finish its request, but no longer holds up the next one. That is worth a longer wait
-  /// once such requests take most of the memory.
-  private static var patience: Duration { .milliseconds(MemoryBudget.announced.pressure < .critical ? 50 : 250) }
+  /// A client that takes longer may finish its request, but no longer holds up the next one. Each such turn leaves
+  /// incomplete requests behind, so the wait grows as the memory runs out.
+  private static var patience: Duration {
+    switch MemoryPressure.received {
+    case .low, .moderate: .milliseconds(MemoryBudget.announced.pressure < .critical ? 50 : 250)
+    case .high: .milliseconds(250)
+    case .critical: .seconds(1)
+    }
+  }
 
   private let budget: (SenderPace) -> MemoryBudget
   private var turns: [Turn] = []
