@@ -5,7 +5,7 @@ internal import Transport
 /// A client for a Newswire cluster: creates producers, consumers and group members, and administers the cluster.
 ///
 /// A program needs only one. It connects on first use, discovers the cluster's nodes, follows leader changes, and lives
-/// until `close()`. All clients in a process share one thread per core.
+/// until `close()`. All clients in a process share one thread for every two cores.
 ///
 /// ```swift
 /// let client = try NewswireClient(configuration)

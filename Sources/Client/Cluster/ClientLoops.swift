@@ -1,13 +1,13 @@
 internal import Runtime
 internal import Synchronization
 
-/// The event loops shared by all clients of this process: one per core, created on first use and kept until the process
-/// exits.
+/// The event loops shared by all clients of this process: one for every two cores, created on first use and kept until
+/// the process exits.
 ///
 /// Sharing limits the number of threads, and one wake-up can serve several clients.
 final class ClientLoops: Sendable {
   /// The loops of this process.
-  static let shared = ClientLoops(count: EventLoopGroup.coreCount)
+  static let shared = ClientLoops(count: EventLoopGroup.usualCount())
 
   typealias Place = (loop: EventLoop, tasks: LoopTasks)
 

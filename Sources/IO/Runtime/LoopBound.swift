@@ -73,9 +73,9 @@ public final class EventLoopGroup: Sendable {
   /// The number of cores that this process may run on.
   public static var coreCount: Int { Int(uv_available_parallelism()) }
 
-  /// The number of loops for a service with this many cores: one for every two, because each loop has threads that write
-  /// and sync for it. More loops make smaller groups for each sync, and hand more requests to each other.
-  public static func usualCount(cores: Int) -> Int { max(1, (cores + 1) / 2) }
+  /// The number of loops for a process with this many cores: one for every two, which leaves room for the threads that
+  /// write, sync or make records. More loops wake more often, and make smaller groups for each sync.
+  public static func usualCount(cores: Int = coreCount) -> Int { max(1, (cores + 1) / 2) }
 
   /// All loops, already started.
   public let loops: [EventLoop]

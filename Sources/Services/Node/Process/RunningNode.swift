@@ -44,8 +44,7 @@ struct RunningNode: Sendable {
     let tls = Self.tls(configuration, name, settings)
     serverTLS = try TLSContext(.server, tls)
     let loopCount = configuration.value(NodeKeys.loops)
-    let usualCount = EventLoopGroup.usualCount(cores: EventLoopGroup.coreCount)
-    let loops = try EventLoopGroup(count: loopCount == 0 ? usualCount : loopCount, name: "loop")
+    let loops = try EventLoopGroup(count: loopCount == 0 ? EventLoopGroup.usualCount() : loopCount, name: "loop")
     environment = NodeEnvironment(
       name: name, configuration: configuration, loops: loops, clientTLS: try TLSContext(.client, tls), logger: logger,
       metrics: Metrics(), health: HealthService(services: kind.services), view: MetadataView(),
