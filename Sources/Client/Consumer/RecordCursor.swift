@@ -61,6 +61,7 @@ struct RecordCursor {
         return lent
       }
     } catch {
+      if case .outOfMemory = error { throw NewswireError(Refusal(error.reason, "\(error)")) }
       throw NewswireError(
         .corruptRecordBatch,
         "partition \(batch.partition) sent an unreadable batch at offset \(batch.firstOffset): \(error)")

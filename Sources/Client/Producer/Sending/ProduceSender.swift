@@ -90,7 +90,7 @@ final class ProduceSender {
       do throws(CompressionError) {
         return try codec.compress(bytes, level: level)
       } catch {
-        throw .codecUnavailable(codec)
+        throw .outOfMemory(codec)
       }
     }
     scheduler = ProduceScheduler(

@@ -98,7 +98,7 @@ struct BatchMaker {
     do throws(RecordBatchError) {
       block = try compressRecords(configuration.codec, records)
     } catch {
-      throw Refusal(.internal, "cannot build a batch from the records: \(error)")
+      throw Refusal(error.reason, "cannot build a batch from the records: \(error)")
     }
     let count = RecordBatchHeader.byteCount + block.count
     guard count <= Int(Int32.max) else {

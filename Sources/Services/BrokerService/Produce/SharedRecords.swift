@@ -61,7 +61,10 @@ struct SharedRecords {
           .recompressed(by: codec, decompressor: nil, compressor: compressRecords)
       }
       return Self.copy(batch, try batch.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }, to: memory)
-    } catch { throw Refusal(.internal, "cannot build a batch from the records: \(error)") }
+    } catch {
+      throw Refusal(
+        (error as? RecordBatchError)?.reason ?? .internal, "cannot build a batch from the records: \(error)")
+    }
   }
 
   private static func copy(_ batch: [UInt8], _ header: RecordBatchHeader, to memory: ChunkAllocator) -> Batch {
