@@ -235,7 +235,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   /// True if nothing needs to be salvaged from the replica's damaged copies: it is whole again, or two others are.
   public func canSpareDamagedCopies(of place: TopicPartition, _ disks: any DiskInventory) -> Bool {
     guard let state = applied?.partition(place) else { return false }
-    let whole = state.isr.filter { broker in !state.damaged.contains { $0.broker == broker } }
+    let whole = state.isr.filter { !state.isDamaged($0) }
     return whole.contains(id) && disks.damage(of: place) == nil || whole.count { $0 != id } >= 2
   }
 

@@ -74,7 +74,8 @@ extension PartitionState {
     leader = newLeader(circumstances)
   }
 
-  func isDamaged(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker } }
+  /// True if the broker's replica may lack records that it has confirmed.
+  public func isDamaged(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker } }
 
   /// True if the replica must stop being a member before it is repaired.
   private func mustLeave(_ broker: BrokerID) -> Bool { damaged.contains { $0.broker == broker && !$0.isOnlyUnsynced } }

@@ -55,8 +55,7 @@ struct ReplicaComparison: Sendable {
         continue
       }
       guard piece.offsets.upperBound > next else {
-        findings[measure] = piece.error.map { .damaged(from: next, $0.message) } ?? .behind(end: next)
-        brokers.removeFirst()
+        leaveOut(measure, as: piece.error.map { .damaged(from: next, $0.message) } ?? .behind(end: next))
         continue
       }
       var start = next
@@ -76,8 +75,7 @@ struct ReplicaComparison: Sendable {
       comparedBytes += piece.sizeBytes
       next = piece.offsets.upperBound
       if let error = piece.error {
-        findings[measure] = .damaged(from: next, error.message)
-        brokers.removeAll { $0 == measure }
+        leaveOut(measure, as: .damaged(from: next, error.message))
       }
     }
     for broker in brokers { findings[broker] = .equal }
@@ -89,8 +87,7 @@ struct ReplicaComparison: Sendable {
       var next = offsets.lowerBound
       while next < offsets.upperBound, let piece = await sum(broker, next..<offsets.upperBound) {
         if let error = piece.error {
-          findings[broker] = .damaged(from: piece.offsets.upperBound, error.message)
-          brokers.removeAll { $0 == broker }
+          leaveOut(broker, as: .damaged(from: piece.offsets.upperBound, error.message))
           break
         }
         // A batch that crosses the end of the range is checked with the next range.
@@ -104,8 +101,7 @@ struct ReplicaComparison: Sendable {
   mutating func checkManifests(where isNeeded: (Int32) -> Bool) async {
     for broker in brokers where isNeeded(broker) {
       guard let error = await sum(broker, 0..<0)?.error else { continue }
-      findings[broker] = .damaged(from: nil, error.message)
-      brokers.removeAll { $0 == broker }
+      leaveOut(broker, as: .damaged(from: nil, error.message))
     }
   }
 
@@ -113,9 +109,13 @@ struct ReplicaComparison: Sendable {
   mutating func leaveOutShort(ends: [Int32: Int64]) {
     for broker in brokers {
       guard let end = ends[broker], end < offsets.lowerBound else { continue }
-      findings[broker] = .behind(end: end)
-      brokers.removeAll { $0 == broker }
+      leaveOut(broker, as: .behind(end: end))
     }
+  }
+
+  private mutating func leaveOut(_ broker: Int32, as finding: Finding) {
+    findings[broker] = finding
+    brokers.removeAll { $0 == broker }
   }
 
   private mutating func move(to start: Int64, _ next: inout Int64) {
@@ -133,8 +133,7 @@ struct ReplicaComparison: Sendable {
       if let error = sum.error, error.reason != .dataCorrupt { throw error }
       return sum
     } catch {
-      findings[broker] = .absent("\(error)")
-      brokers.removeAll { $0 == broker }
+      leaveOut(broker, as: .absent("\(error)"))
       return nil
     }
   }
@@ -148,8 +147,7 @@ struct ReplicaComparison: Sendable {
       // The replica cannot be asked again, because damage is repaired as soon as it is found.
       let before = other.sizeBytes == 0 ? nil : await sum(measure, start..<other.offsets.upperBound)
       let isSame = before?.isSame(as: other) ?? true
-      findings[broker] = isSame ? .damaged(from: other.offsets.upperBound, error.message) : .differs(from: start)
-      brokers.removeAll { $0 == broker }
+      leaveOut(broker, as: isSame ? .damaged(from: other.offsets.upperBound, error.message) : .differs(from: start))
       return
     }
     let same = await self.same(broker, measure, piece)

@@ -82,6 +82,21 @@ final class FolderKeeper {
     }
   }
 
+  /// Runs `work` when its turn comes, if the folder is still open and it `isWanted` then.
+  private func run(
+    in turns: Turns, if isWanted: @escaping () -> Bool = { true },
+    _ work: @escaping @Sendable (LogFolder) throws(LogFailure) -> Void,
+    completion: @escaping (Result<Void, LogFailure>) -> Void
+  ) {
+    turns.add { [self] done in
+      guard !isClosed, isWanted() else { return done() }
+      run(work) { outcome in
+        done()
+        completion(outcome)
+      }
+    }
+  }
+
   /// Deletes a replica's folder. It is marked first, so that a restart does not take it for an unknown replica.
   func delete(_ place: TopicPartition, completion: @escaping (Result<Void, LogFailure>) -> Void) {
     unmarked.append((place, completion))
@@ -97,34 +112,16 @@ final class FolderKeeper {
     } completion: { [self] _ in
       isMarking = false
       // If marking has failed, deleting tells why.
-      for (place, completion) in next { deleteInTurn(place, completion) }
-      markNext()
-    }
-  }
-
-  private func deleteInTurn(_ place: TopicPartition, _ completion: @escaping (Result<Void, LogFailure>) -> Void) {
-    deletions.add { [self] done in
-      guard !isClosed else { return done() }
-      run { folder throws(LogFailure) in
-        try folder.delete(place)
-      } completion: { outcome in
-        done()
-        completion(outcome)
+      for (place, completion) in next {
+        run(in: deletions, { folder throws(LogFailure) in try folder.delete(place) }, completion: completion)
       }
+      markNext()
     }
   }
 
   /// Sets a damaged replica's folder aside.
   func quarantine(_ place: TopicPartition, completion: @escaping (Result<Void, LogFailure>) -> Void) {
-    damagedCopies.add { [self] done in
-      guard !isClosed else { return done() }
-      run { folder throws(LogFailure) in
-        try folder.quarantine(place)
-      } completion: { outcome in
-        done()
-        completion(outcome)
-      }
-    }
+    run(in: damagedCopies, { folder throws(LogFailure) in try folder.quarantine(place) }, completion: completion)
   }
 
   /// Opens or creates a log, together with others: there may be thousands.
@@ -194,14 +191,11 @@ final class FolderKeeper {
   }
 
   private func deleteCopiesIfSpare(of place: TopicPartition) {
-    damagedCopies.add { [self] done in
-      guard !isClosed, canSpareCopies(place) else { return done() }
-      run { folder throws(LogFailure) in
-        try folder.deleteDamagedCopies(of: place)
-      } completion: { [logger] outcome in
-        if case .success = outcome { logger.warning("damaged copy deleted to make room", ["partition": "\(place)"]) }
-        done()
-      }
+    let isSpare = { [self] in canSpareCopies(place) }
+    run(in: damagedCopies, if: isSpare) { folder throws(LogFailure) in
+      try folder.deleteDamagedCopies(of: place)
+    } completion: { [logger] outcome in
+      if case .success = outcome { logger.warning("damaged copy deleted to make room", ["partition": "\(place)"]) }
     }
   }
 
