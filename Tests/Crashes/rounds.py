@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import grpc
 
 from Harness.cluster import until
+from Harness.records import is_written
 from Harness.stubs import broker, types
 
 ROUNDS = int(os.environ.get("NEWSWIRE_CRASHES", "20"))
@@ -50,8 +51,7 @@ def write_keys(cluster, chance, count, value_bytes):
     keys = [chance.randbytes(8) for _ in range(count)]
     records = [types.Record(key=key, value=bytes(value_bytes)) for key in keys]
     request = broker.ProduceRequest(topic="wide", acks=broker.ACKS_ALL, records=records)
-    places = cluster.broker().Produce(request, timeout=10).partitions
-    return set() if any(place.HasField("error") for place in places) else set(keys)
+    return set(keys) if is_written(cluster.broker().Produce(request, timeout=10)) else set()
 
 
 def assert_stored_after_restart(cluster, keys):

@@ -11,6 +11,8 @@ from Crashes.nodes import Nodes
 from Crashes.rounds import ROUNDS, assert_stored_after_restart, crash_again_and_again, crash_while_writing, write_keys
 from PowerFailure.cached_disk import FILE_SYSTEMS, CachedDisk
 
+REBOOTS = max(1, ROUNDS // 5)
+
 on_all = pytest.mark.parametrize("file_system", FILE_SYSTEMS)
 # Without a journal, ext4 itself may break if the power fails while it is being changed.
 on_safe_ones = pytest.mark.parametrize("file_system", ["ext4", "xfs", "btrfs"])
@@ -88,7 +90,7 @@ def test_records_topics_and_offsets_survive(machine, seed):
         return description
 
     with Load(machine, seed) as load:
-        crash_again_and_again(load, machine.chance, crash, ROUNDS // 5)
+        crash_again_and_again(load, machine.chance, crash, REBOOTS)
 
 
 @on_safe_ones
@@ -102,4 +104,4 @@ def test_writes_to_many_logs_survive(machine, segment_bytes, value_bytes, reques
         print(machine.cut_power("broker"))
 
     machine.create_topic("wide", partitions=32, **{"segment.bytes": str(segment_bytes)})
-    crash_while_writing(machine, machine.chance, crash, value_bytes, ROUNDS // 5, requests)
+    crash_while_writing(machine, machine.chance, crash, value_bytes, REBOOTS, requests)

@@ -18,6 +18,7 @@ from Crashes.nodes import Nodes
 from Harness import stubs
 from Harness.cluster import Cluster, size_of, until
 from Harness.stubs import broker, coordinator, metadata, types
+from Harness.tools import succeeds
 
 pytestmark = pytest.mark.timed
 
@@ -288,7 +289,7 @@ def test_a_full_disk_that_all_nodes_share_can_be_freed(scratch, words):
             assert done.returncode == 0, done.stderr
             until("room", lambda: shutil.disk_usage(disk.path).free > 10e6)
     finally:
-        until("the last process", lambda: subprocess.run(["umount", disk.path], check=False).returncode == 0)
+        until("the last process", lambda: succeeds("umount", disk.path))
 
 
 @pytest.mark.parametrize("pages", [1, 2, 3])

@@ -13,3 +13,8 @@ def run(*command, cwd=None, seconds=600, environment=()):
     )  # fmt: skip
     assert ended.returncode == 0, f"{' '.join(words)}:\n{ended.stdout[-3000:]}{ended.stderr[-3000:]}"
     return ended.stdout
+
+
+def succeeds(*command):
+    """Runs a command that may fail, and returns true if it has not."""
+    return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=False).returncode == 0

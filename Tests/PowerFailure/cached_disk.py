@@ -11,7 +11,7 @@ import pytest
 
 from Harness.cluster import until
 from Harness.preloading import program
-from Harness.tools import run
+from Harness.tools import run, succeeds
 
 FILE_SYSTEMS = {
     "ext4": ("ext4",),
@@ -98,7 +98,3 @@ class CachedDisk:
 
 def can_mount_loop_devices():
     return succeeds("unshare", "--mount", "sh", "-c", 'test -w "$(losetup --find)"')
-
-
-def succeeds(*command):
-    return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=False).returncode == 0
