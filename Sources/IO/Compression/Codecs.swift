@@ -73,8 +73,15 @@ public func decompressRecords(
 public func compressRecords(
   _ codec: CompressionCodec, _ bytes: UnsafeRawBufferPointer
 ) throws(RecordBatchError) -> [UInt8] {
+  try compressRecords(codec, bytes, level: nil)
+}
+
+/// Compresses the records of a batch at a level; nil selects the codec's default. Only a lack of memory makes that fail.
+public func compressRecords(
+  _ codec: CompressionCodec, _ bytes: UnsafeRawBufferPointer, level: Int?
+) throws(RecordBatchError) -> [UInt8] {
   do throws(CompressionError) {
-    return try codec.compress(bytes)
+    return try codec.compress(bytes, level: level)
   } catch {
     throw .outOfMemory(codec)
   }

@@ -86,13 +86,7 @@ final class ProduceSender {
     passedCall = CallOptions(timeout: options.requestTimeout + Self.answerPatience)
     directCall = CallOptions(timeout: passedCall.timeout, metadata: CallMetadata.direct)
     let level = options.compressionLevel
-    compressor = { (codec, bytes) throws(RecordBatchError) in
-      do throws(CompressionError) {
-        return try codec.compress(bytes, level: level)
-      } catch {
-        throw .outOfMemory(codec)
-      }
-    }
+    compressor = { (codec, bytes) throws(RecordBatchError) in try compressRecords(codec, bytes, level: level) }
     scheduler = ProduceScheduler(
       requestsMax: max(options.requestsInFlight, 1), bytesMax: options.bytesInFlight,
       windowMax: options.numbersRecords ? Self.windowMax : 1, retry: options.retryRules)

@@ -62,8 +62,9 @@ struct SharedRecords {
       }
       return Self.copy(batch, try batch.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }, to: memory)
     } catch {
-      throw Refusal(
-        (error as? RecordBatchError)?.reason ?? .internal, "cannot build a batch from the records: \(error)")
+      // The broker has built the batch itself, so nothing else that is wrong with it is the client's fault.
+      let isOutOfMemory = error as? RecordBatchError == .outOfMemory(codec)
+      throw Refusal(isOutOfMemory ? .resourceExhausted : .internal, "cannot build a batch from the records: \(error)")
     }
   }
 
