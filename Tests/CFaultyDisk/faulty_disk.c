@@ -258,7 +258,13 @@ int fdatasync(int fd) { return synced(SYS_fdatasync, fd); }
 // A sync of the whole disk lasts from syncfs to fstatvfs. It counts as one, although some file systems need an fsync too.
 static _Thread_local bool is_syncing_whole;
 
-int fsync(int fd) { return is_syncing_whole ? (int)syscall(SYS_fsync, fd) : synced(SYS_fsync, fd); }
+int fsync(int fd) {
+  if (!is_syncing_whole) return synced(SYS_fsync, fd);
+  is_syncing_whole = false;
+  struct fate fate;
+  if (meets_a_rule(faulty_second_flush, fd, NULL, &fate) && fate.error != 0) return failed(fate.error);
+  return (int)syscall(SYS_fsync, fd);
+}
 
 int syncfs(int fd) {
   int result = synced(SYS_syncfs, fd);

@@ -9,13 +9,13 @@ import pytest
 from Crashes.load import Load
 from Crashes.nodes import Nodes
 from Crashes.rounds import ROUNDS, assert_stored_after_restart, crash_again_and_again, crash_while_writing, write_keys
-from PowerFailure.cached_disk import FILE_SYSTEMS, CachedDisk
+from PowerFailure.cached_disk import FILE_SYSTEMS, CachedDisk, cut_power
 
 REBOOTS = max(1, ROUNDS // 5)
 
 on_all = pytest.mark.parametrize("file_system", FILE_SYSTEMS)
 # Without a journal, ext4 itself may break if the power fails while it is being changed.
-on_safe_ones = pytest.mark.parametrize("file_system", ["ext4", "xfs", "btrfs"])
+on_safe_ones = pytest.mark.parametrize("file_system", ["ext4", "xfs", "btrfs", "fuse"])
 
 
 class Machine(Nodes):
@@ -42,13 +42,7 @@ class Machine(Nodes):
     def cut_power(self, service, kept_percentages=(0, 50, 90)):
         """Ends a service by a power failure, and returns a description of that."""
         disk, kept = self.disks[service], self.chance.choice(kept_percentages)
-        disk.cut_power(kept)
-        try:
-            # Whatever it still acknowledges has to be on the disk too.
-            time.sleep(0.1)
-            self.nodes[service].kill()
-        finally:
-            disk.release()
+        cut_power({self.nodes[service]: disk}, kept)
         self.kill(service)
         disk.reboot()
         return f"power failure of the {service}, {kept}% of its disk's cache kept"
@@ -61,9 +55,12 @@ def machine(file_system, scratch, seed):
 
 
 @on_all
-def test_only_a_file_system_without_a_journal_is_warned_of(machine):
-    for service, disk in machine.disks.items():
-        assert ("unsafe file system" in machine.log(service).read_text()) != disk.has_journal
+def test_only_an_unsuitable_file_system_is_warned_of(machine, file_system):
+    causes = {"ext4-without-journal": "without a journal", "overlay": "use a volume", "fuse": "synced on its own"}
+    cause = causes.get(file_system)
+    for service in machine.disks:
+        warnings = [line for line in machine.log(service).read_text().splitlines() if "unsuitable file system" in line]
+        assert [cause in line for line in warnings] == ([True] if cause else [])
 
 
 @on_all

@@ -5,6 +5,8 @@ The shim believes what the manual promises of each system call. This shows what 
 
 import os
 import subprocess
+import time
+from dataclasses import astuple, dataclass
 from pathlib import Path
 
 import pytest
@@ -13,11 +15,22 @@ from Harness.cluster import until
 from Harness.preloading import program
 from Harness.tools import run, succeeds
 
+
+@dataclass(frozen=True)
+class FileSystem:
+    kind: str
+    has_journal: bool = True
+    # Another file system that is mounted on top of it.
+    layer: str | None = None
+
+
 FILE_SYSTEMS = {
-    "ext4": ("ext4",),
-    "ext4-without-journal": ("ext4", "-O", "^has_journal"),
-    "xfs": ("xfs",),
-    "btrfs": ("btrfs",),
+    "ext4": FileSystem("ext4"),
+    "ext4-without-journal": FileSystem("ext4", has_journal=False),
+    "xfs": FileSystem("xfs"),
+    "btrfs": FileSystem("btrfs"),
+    "overlay": FileSystem("ext4", has_journal=False, layer="overlay"),
+    "fuse": FileSystem("ext4", layer="fuse"),
 }
 
 
@@ -26,22 +39,25 @@ class CachedDisk:
 
     def __init__(self, folder, file_system, seed, size=2 << 30):
         self.folder, self.seed, self.size = folder, seed, size
-        self.kind, *self.options = FILE_SYSTEMS[file_system]
-        self.has_journal = "^has_journal" not in self.options
+        self.kind, self.has_journal, self.layer = astuple(FILE_SYSTEMS[file_system])
+        self.below = folder.with_suffix(".below") if self.layer else folder
         self.device = folder.with_suffix(".disk")
         self.server = None
 
     def __enter__(self):
         if not os.access("/dev/fuse", os.W_OK) or not can_mount_loop_devices():
             pytest.skip("a disk that loses power needs root, FUSE and loop devices")
-        if self.kind not in Path("/proc/filesystems").read_text().split():
-            pytest.skip(f"the kernel has not loaded {self.kind}")
+        for kind in filter(None, (self.kind, self.layer)):
+            if kind not in Path("/proc/filesystems").read_text().split():
+                pytest.skip(f"the kernel has not loaded {kind}")
         self.memory = os.memfd_create("disk")
         os.ftruncate(self.memory, self.size)
         self.image = f"/proc/{os.getpid()}/fd/{self.memory}"
+        options = () if self.has_journal else ("-O", "^has_journal")
         # mkfs.btrfs looks at all loop devices, and fails if another test's goes away meanwhile.
-        until("a new file system", lambda: succeeds(f"mkfs.{self.kind}", *self.options, self.image))
+        until("a new file system", lambda: succeeds(f"mkfs.{self.kind}", *options, self.image))
         self.folder.mkdir(exist_ok=True)
+        self.below.mkdir(exist_ok=True)
         self.device.touch()
         try:
             self.mount()
@@ -78,22 +94,49 @@ class CachedDisk:
             [server, self.image, self.device, str(self.seed)], stdin=subprocess.PIPE, bufsize=0, start_new_session=True
         )
         until("the disk", lambda: self.device.stat().st_size == self.size)
-        run("mount", "-t", self.kind, "-o", "loop", self.device, self.folder)
+        run("mount", "-t", self.kind, "-o", "loop", self.device, self.below)
         # Otherwise, the loop device passes on one request at a time.
-        run("losetup", "--direct-io=on", run("findmnt", "--noheadings", "--output", "SOURCE", self.folder).strip())
+        run("losetup", "--direct-io=on", run("findmnt", "--noheadings", "--output", "SOURCE", self.below).strip())
+        if self.layer == "fuse":
+            run("bindfs", self.below, self.folder)
+        elif self.layer == "overlay":
+            self.mount_overlay()
+
+    def mount_overlay(self):
+        parts = {name: self.below / name for name in ("lowerdir", "upperdir", "workdir")}
+        for part in parts.values():
+            part.mkdir(exist_ok=True)
+        run("sync", *parts.values(), self.below)
+        run("mount", "-t", "overlay", "-o", ",".join(f"{name}={part}" for name, part in parts.items()), "none", self.folder)
 
     def unmount(self):
         if not self.server:
             return
         self.release()
         try:
-            succeeds("umount", "--lazy", self.folder)
+            if self.layer:
+                succeeds("umount", "--lazy", self.folder)
+            succeeds("umount", "--lazy", self.below)
             # The loop device lets go of its file a moment after the file system has gone.
             until("the disk's end", lambda: succeeds("umount", self.device))
         finally:
             self.server.kill()
             self.server.wait()
             self.server = None
+
+
+def cut_power(disks, kept_percentage):
+    """Kills processes by a power failure. `disks` has the disk of each."""
+    for disk in disks.values():
+        disk.cut_power(kept_percentage)
+    try:
+        # Whatever they still acknowledge has to be on the disks too.
+        time.sleep(0.1)
+        for process in disks:
+            process.kill()
+    finally:
+        for disk in disks.values():
+            disk.release()
 
 
 def can_mount_loop_devices():

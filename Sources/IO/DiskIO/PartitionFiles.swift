@@ -68,6 +68,7 @@ final class FileCache: Sendable {
   /// The number of files that are open for unsynced writes. Taking them out of the cache does not close them.
   let unsyncedCount = Atomic<Int>(0)
 
+  let fileSystem: FileSystem
   /// The folder's journals.
   let journals = Journals()
   let progress = WriterProgress()
@@ -76,6 +77,7 @@ final class FileCache: Sendable {
 
   init(of folder: String, filesMax: Int) {
     self.filesMax = filesMax
+    fileSystem = FileSystem(of: folder)
     reserve = FolderReserve(in: folder)
   }
 
@@ -181,6 +183,7 @@ struct PartitionFiles: LogStorage, Sendable {
 
   func path(_ file: LogFile) -> String { path + "/" + file.name }
 
+  var fileSystem: FileSystem { cache.fileSystem }
   /// The journals of the disk folder.
   var journals: Journals { cache.journals }
   var progress: WriterProgress { cache.progress }

@@ -121,7 +121,7 @@ enum SystemCalls {
   }
 
   /// A failed sync is never temporary, not even for lack of space, because the state of the disk is unknown afterwards.
-  private static func failedSync(_ file: String, code: Int32 = errno) -> LogFailure {
+  static func failedSync(_ file: String, code: Int32 = errno) -> LogFailure {
     .disk(operation: "syncing", file: file, code: code, message: String(cString: strerror(code)))
   }
 
@@ -137,12 +137,6 @@ enum SystemCalls {
   static func beginSync(_ file: FileReference, name: @autoclosure () -> String) throws(LogFailure) {
     let code = file.withDescriptor { -newswire_begin_sync($0) }
     guard code == 0 else { throw failedSync(name(), code: code) }
-  }
-
-  /// Makes everything on the folder's file system durable. A failure is final.
-  static func syncDisk(_ descriptor: Int32, folder: String) throws(LogFailure) {
-    let code = -newswire_sync_file_system(descriptor)
-    guard code == 0 else { throw failedSync(folder, code: code) }
   }
 
   /// Evicts the file's data from `position` on, so that it is read from the disk again. It must have been synced.
@@ -206,13 +200,6 @@ enum SystemCalls {
     guard status.f_blocks > 0 else { return nil }
     let lacksInodes = status.f_files > 0 && status.f_favail < 8
     return (Int(status.f_blocks) * Int(status.f_frsize), lacksInodes ? 0 : Int(status.f_bavail) * Int(status.f_frsize))
-  }
-
-  /// True if the folder is known to be on an ext4 file system without a journal.
-  static func lacksJournal(_ folder: String) -> Bool {
-    guard let descriptor = try? openFolder(folder) else { return false }
-    defer { close(descriptor) }
-    return newswire_lacks_journal(descriptor) == 1
   }
 
   /// The parent folder of `path`.

@@ -73,8 +73,8 @@ final class MetadataLog {
   static func open(folder path: String, loop: EventLoop, logger: Logger) async throws -> LoopBound<Restored> {
     var random = SystemRandom()
     let folder = try LogFolder(path: path, random: &random)
-    if let risk = folder.fileSystemRisk {
-      logger.warning("unsafe file system", ["folder": "\(path)", "cause": "\(risk)"])
+    if let drawback = folder.fileSystemDrawback {
+      logger.warning("unsuitable file system", ["folder": "\(path)", "cause": "\(drawback)"])
     }
     if folder.hasLostWrites {
       logger.error(

@@ -14,6 +14,8 @@ enum {
   faulty_remove = 64,
   /// To ask what a file system is like: with an error it is one that has turned read-only.
   faulty_status = 128,
+  /// The flush that follows a sync of the whole disk on some file systems.
+  faulty_second_flush = 256,
 };
 
 /// What befalls the calls of a rule.

@@ -97,26 +97,46 @@ int newswire_local_address(int fd, char *host, size_t host_size, int *port) {
   return numeric(&address, length, host, host_size, port);
 }
 
-int newswire_lacks_journal(int fd) {
-  struct statfs system;
+static enum newswire_file_system kind_of_ext4(const char *folder) {
   struct stat file;
-  if (fstatfs(fd, &system) != 0 || fstat(fd, &file) != 0) return -errno;
-  if (system.f_type != EXT4_SUPER_MAGIC) return 0;
+  if (stat(folder, &file) != 0) return newswire_file_system_local;
   char path[PATH_MAX], device[PATH_MAX] = "", task[8] = "";
   snprintf(path, sizeof path, "/sys/dev/block/%u:%u", major(file.st_dev), minor(file.st_dev));
-  if (readlink(path, device, sizeof device - 1) < 0) return -errno;
+  if (readlink(path, device, sizeof device - 1) < 0) return newswire_file_system_local;
   snprintf(path, sizeof path, "/sys/fs/ext4/%s/journal_task", basename(device));
   int attribute = open(path, O_RDONLY | O_CLOEXEC);
-  if (attribute < 0) return -errno;
-  int result = read(attribute, task, sizeof task - 1) < 0 ? -errno : strcmp(task, "<none>\n") == 0;
+  if (attribute < 0) return newswire_file_system_local;
+  ssize_t count = read(attribute, task, sizeof task - 1);
   close(attribute);
-  return result;
+  if (count <= 0) return newswire_file_system_local;
+  return strcmp(task, "<none>\n") == 0 ? newswire_file_system_ext4_without_journal : newswire_file_system_journaled;
 }
 
-int newswire_sync_file_system(int fd) {
+enum newswire_file_system newswire_file_system_of(const char *path) {
+  enum { zfs_magic = 0x2fc12fc1 };
+  struct statfs system;
+  if (statfs(path, &system) != 0) return newswire_file_system_other;
+  switch ((uint32_t)system.f_type) {
+  case EXT4_SUPER_MAGIC:
+    return kind_of_ext4(path);
+  case XFS_SUPER_MAGIC:
+  case BTRFS_SUPER_MAGIC:
+    return newswire_file_system_journaled;
+  case OVERLAYFS_SUPER_MAGIC:
+    return newswire_file_system_overlay;
+  case F2FS_SUPER_MAGIC:
+  case zfs_magic:
+  case TMPFS_MAGIC:
+  case RAMFS_MAGIC:
+    return newswire_file_system_local;
+  default:
+    return newswire_file_system_other;
+  }
+}
+
+int newswire_sync_file_system(int fd, int flushes_again) {
   if (syncfs(fd) != 0) return -errno;
-  // Without a journal, ext4 writes the inodes only after it has flushed the disk's cache. Any fsync flushes that again.
-  if (newswire_lacks_journal(fd) != 0 && fsync(fd) != 0) return -errno;
+  if (flushes_again && fsync(fd) != 0) return -errno;
   // A file system that became read-only after an error syncs nothing, which older kernels report as success.
   struct statvfs status;
   if (fstatvfs(fd, &status) != 0) return -errno;

@@ -1,34 +1,22 @@
-internal import Glibc
 internal import SegmentedLog
 internal import Synchronization
 
 /// Makes the data and file names that a killed process may have left only in memory durable, with one sync of the whole
 /// disk for all logs that are opened together.
 final class Leftovers: Sendable {
-  private let path: String
+  private let fileSystem: FileSystem
   private let isDone = Mutex<Bool?>(nil)
 
-  init(in path: String) { self.path = path }
+  init(on fileSystem: FileSystem) { self.fileSystem = fileSystem }
 
   /// True once everything that was there before is durable. The first caller performs the sync. If it fails, each log
   /// has to sync its own files, which shows which of them are affected.
   var areDurable: Bool {
     isDone.withLock { isDone in
       if let isDone { return isDone }
-      let isDurable = makeDurable()
+      let isDurable = (try? fileSystem.openWholeDisk()?.sync()) != nil
       isDone = isDurable
       return isDurable
-    }
-  }
-
-  private func makeDurable() -> Bool {
-    do throws(LogFailure) {
-      let folder = try SystemCalls.openFolder(path)
-      defer { close(folder) }
-      try SystemCalls.syncDisk(folder, folder: path)
-      return true
-    } catch {
-      return false
     }
   }
 }

@@ -79,9 +79,9 @@ public final class LogFolder: Sendable {
     self.path = path
     self.decompressor = decompressor
     listed = ReplicaList(in: path)
+    try SystemCalls.makeFolder(path)
     cache = FileCache(
       of: path, filesMax: max(openFilesMax ?? SystemCalls.descriptorsMax() * 2 / 3 / folderCount, 8))
-    try SystemCalls.makeFolder(path)
     lock = try FolderLock(path)
     let used = try SystemCalls.contents(path + "/" + FolderUse.fileName, bytesMax: 4096)
     let isUnused = used == nil ? try Self.partitions(in: path).isEmpty : false
@@ -117,7 +117,7 @@ public final class LogFolder: Sendable {
     let partitions = try Self.partitions(in: path)
     try requireOneFileSystem(partitions)
     try listed.read(with: partitions)
-    try JournalReplay.run(in: path)
+    try JournalReplay.run(on: cache.fileSystem)
     cache.reserve.keep()
   }
 
@@ -231,10 +231,7 @@ public final class LogFolder: Sendable {
   public func space() throws(LogFailure) -> (total: Int, free: Int)? { try SystemCalls.space(of: path) }
 
   /// Why the folder's file system is a bad place for data, and what to do; nil if nothing is known against it.
-  public var fileSystemRisk: String? {
-    SystemCalls.lacksJournal(path)
-      ? "ext4 without a journal can lose synced files in a power failure: add one (tune2fs -j), or use XFS" : nil
-  }
+  public var fileSystemDrawback: String? { cache.fileSystem.drawback }
 
   /// Throws unless a megabyte can be written. `space` does not show a quota that is used up.
   public func probeRoom() throws(LogFailure) {
@@ -337,7 +334,7 @@ public final class LogFolder: Sendable {
     _ wanted: [(partition: TopicPartition, configuration: LogConfiguration)], now: Timestamp, threadsCount: Int = 8
   ) -> [Result<OpenedLog, LogFailure>] {
     let next = Atomic<Int>(0)
-    let leftovers = Leftovers(in: path)
+    let leftovers = Leftovers(on: cache.fileSystem)
     let results = Mutex([Result<OpenedLog, LogFailure>?](repeating: nil, count: wanted.count))
     withThreads(min(threadsCount, wanted.count)) {
       let others = OpeningTogether(leftovers: leftovers, memory: AlignedMemory())

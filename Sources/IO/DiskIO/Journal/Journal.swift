@@ -88,10 +88,9 @@ final class Journal: Sendable {
   static let pieceBytesMax = 12 << 10
 
   private let folder: String
-  /// Opened before anything is written, because the kernel reports a failed write-back once per descriptor. There are
-  /// two because they are used by different threads: one could consume an error and not have recorded it yet when the
-  /// other syncs.
-  private let descriptors: (settling: Int32, forgetting: Int32)
+  /// There are two because they are used by different threads: one could consume an error and not have recorded it yet
+  /// when the other syncs.
+  private let disk: (settling: WholeDisk, forgetting: WholeDisk)
   private let state: Mutex<State>
   /// A superset of the logs that the files cover. Lets `forget` skip others without waiting for `state`, which is
   /// locked during each sync.
@@ -99,14 +98,14 @@ final class Journal: Sendable {
   private let jobs = WorkQueue<Job>()
   private let settling: NamedThread
 
-  /// Creates the folder's journal with this number.
-  init(_ number: Int, in folder: String) throws(LogFailure) {
-    self.folder = folder
-    let settling = try SystemCalls.openFolder(folder)
-    do { descriptors = (settling, try SystemCalls.openFolder(folder)) } catch {
-      close(settling)
-      throw error
+  /// Creates the folder's journal with this number; nil if the file system cannot be synced as a whole.
+  init?(_ number: Int, on fileSystem: FileSystem) throws(LogFailure) {
+    guard let settling = try fileSystem.openWholeDisk(), let forgetting = try fileSystem.openWholeDisk() else {
+      return nil
     }
+    let folder = fileSystem.folder
+    self.folder = folder
+    disk = (settling, forgetting)
     let state = State(halves: (0..<2).map { Half(path: "\(folder)/\(JournalReplay.prefix)\(number)-\($0)") })
     self.state = Mutex(state)
     self.settling = NamedThread("journal-\(number)") { [jobs] in
@@ -118,11 +117,7 @@ final class Journal: Sendable {
     }
   }
 
-  deinit {
-    jobs.close()
-    close(descriptors.settling)
-    close(descriptors.forgetting)
-  }
+  deinit { jobs.close() }
 
   // MARK: The writing thread's side
 
@@ -275,7 +270,7 @@ final class Journal: Sendable {
     }
     guard try !covered.syncEach(in: folder, while: { done in isNextFilled(below: 0.1 + 0.7 * done) }) else { return }
     if bytes > Self.rotationBytes.lowerBound { try covered.writeBack(bytes, in: folder) { isNextFilled(below: 0.8) } }
-    try SystemCalls.syncDisk(descriptors.settling, folder: folder)
+    try disk.settling.sync()
   }
 
   /// Starts allocating the next file in full, unless that has been done.
@@ -333,7 +328,7 @@ final class Journal: Sendable {
   private func forgetAll(_ state: inout State) throws(LogFailure) {
     do throws(LogFailure) {
       if let failure = state.failure { throw failure }
-      try SystemCalls.syncDisk(descriptors.forgetting, folder: folder)
+      try disk.forgetting.sync()
       for index in state.halves.indices where !state.halves[index].covered.places.isEmpty {
         try clear(&state.halves[index])
         begin(&state.halves[index])
@@ -389,10 +384,10 @@ final class Journals: Sendable {
   /// The number of threads that have written.
   var count: Int { all.withLock { $0.count } }
 
-  /// Creates a journal. Returns nil if that fails.
-  func make(in folder: String) -> Journal? {
+  /// Creates a journal. Returns nil if that fails, or the file system cannot have one.
+  func make(on fileSystem: FileSystem) -> Journal? {
     all.withLock { all in
-      guard let journal = try? Journal(all.count, in: folder) else { return nil }
+      guard let journal = try? Journal(all.count, on: fileSystem) else { return nil }
       all.append(journal)
       return journal
     }

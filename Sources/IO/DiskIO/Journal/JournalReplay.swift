@@ -13,15 +13,14 @@ enum JournalReplay {
   /// If this fails or does not last, the loss is only reported once more.
   static func forgetLoss(in folder: String) { unlink("\(folder)/\(LogFolder.lostWritesName)") }
 
-  /// Writes the contents of the journals to the logs in `folder`, syncs them, and deletes the journals.
-  static func run(in folder: String) throws(LogFailure) {
+  /// Writes the contents of the folder's journals to its logs, syncs them, and deletes the journals.
+  static func run(on fileSystem: FileSystem) throws(LogFailure) {
+    let folder = fileSystem.folder
     let names = try SystemCalls.names(in: folder).filter { $0.hasPrefix(prefix) }
     guard !names.isEmpty else { return }
-    // Opened before anything is written, because the kernel reports a failed write-back once per descriptor.
-    let descriptor = try SystemCalls.openFolder(folder)
-    defer { close(descriptor) }
-    try replay(names.map { "\(folder)/\($0)" }, in: folder)
-    try SystemCalls.syncDisk(descriptor, folder: folder)
+    let disk = try fileSystem.openWholeDisk()
+    try replay(names.map { "\(folder)/\($0)" }, in: folder, syncsEach: disk == nil)
+    try disk?.sync()
     for name in names where unlink("\(folder)/\(name)") != 0 {
       throw SystemCalls.failure("removing", "\(folder)/\(name)")
     }
@@ -35,9 +34,9 @@ enum JournalReplay {
     var hasSkipped = false
   }
 
-  private static func replay(_ paths: [String], in folder: String) throws(LogFailure) {
+  private static func replay(_ paths: [String], in folder: String, syncsEach: Bool) throws(LogFailure) {
     func replayAll() throws(LogFailure) -> [Findings] {
-      try paths.map { (path) throws(LogFailure) in try replay(path, in: folder) }
+      try paths.map { (path) throws(LogFailure) in try replay(path, in: folder, syncsEach: syncsEach) }
     }
     var findings = try replayAll()
     // A log may have pieces in both files of a journal, and nothing says which is older.
@@ -48,14 +47,16 @@ enum JournalReplay {
   }
 
   /// Writes the pieces of a file's intact groups. There can be hundreds of thousands, so adjacent ones are joined.
-  private static func replay(_ path: String, in folder: String) throws(LogFailure) -> Findings {
+  private static func replay(_ path: String, in folder: String, syncsEach: Bool) throws(LogFailure) -> Findings {
     guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return Findings() }
     let outcome = bytes.withUnsafeBytes { bytes in
       var runs: [JournalPlace: [Run]] = [:]
       let isCorrupt = forEachPiece(in: bytes) { runs[$1, default: []].add($0, at: $2) }
       return Result { () throws(LogFailure) in
         var findings = Findings(isCorrupt: isCorrupt)
-        for (place, runs) in runs where try !write(runs, to: place, in: folder) { findings.hasSkipped = true }
+        for (place, runs) in runs where try !write(runs, to: place.path(in: folder), syncs: syncsEach) {
+          findings.hasSkipped = true
+        }
         return findings
       }
     }
@@ -91,8 +92,7 @@ enum JournalReplay {
   }
 
   /// Returns false if a run has been left out, because it lies beyond the file's end.
-  private static func write(_ runs: [Run], to place: JournalPlace, in folder: String) throws(LogFailure) -> Bool {
-    let path = place.path(in: folder)
+  private static func write(_ runs: [Run], to path: String, syncs: Bool) throws(LogFailure) -> Bool {
     // The file has since been deleted, with its log or by retention.
     guard var size = try SystemCalls.size(path) else { return true }
     let descriptor = try SystemCalls.open(path, flags: 0)
@@ -106,6 +106,7 @@ enum JournalReplay {
       size = max(size, run.end)
       try run.bytes.write(descriptor, upTo: run.bytes.count, at: run.position, file: path) { _ in }
     }
+    if syncs { try SystemCalls.syncData(descriptor, file: path) }
     return isComplete
   }
 }

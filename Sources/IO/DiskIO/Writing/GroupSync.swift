@@ -1,18 +1,15 @@
 internal import Bytes
-internal import Glibc
 internal import Model
 internal import Runtime
 internal import SegmentedLog
 
 /// Makes the writes to one folder's logs durable. Belongs to one thread.
-///
-/// The kernel reports a failed write-back once per descriptor. So the thread opens its own descriptor of the folder,
-/// before its first write there.
 final class GroupSync {
   /// This many checkpoints at once count as frequent, and are worth a second manifest file for each log.
   private static let frequentCount = 8
 
-  private var folder: (descriptor: Int32, path: String)?
+  /// Without it, each file is synced on its own.
+  private var disk: WholeDisk?
   private var choice = SyncChoice()
   private var journal: Journal?
   /// Empty between groups.
@@ -22,20 +19,14 @@ final class GroupSync {
   /// Set once a sync of the whole disk has failed. The next one would succeed, hiding what other logs have lost.
   private var failure: LogFailure?
 
-  deinit { if let folder { close(folder.descriptor) } }
-
-  /// Opens the folder's descriptor. Call it before anything is written to the log.
+  /// Begins to watch for failed write-backs. Call it before anything is written to the log.
   func watch(_ files: PartitionFiles) {
-    guard folder == nil else { return }
-    let path = files.parent
-    // Without a descriptor, each file is synced on its own.
-    guard let descriptor = try? SystemCalls.openFolder(path) else { return }
-    folder = (descriptor, path)
+    if disk == nil { disk = try? files.fileSystem.openWholeDisk() }
   }
 
   /// Creates the journal for small writes. Call it before anything is written to the log.
   func keepJournal(_ files: PartitionFiles) {
-    if journal == nil { journal = files.journals.make(in: files.parent) }
+    if journal == nil { journal = files.journals.make(on: files.fileSystem) }
   }
 
   /// Performs the writers' pending syncs. Small amounts go through the journal, using `memory` as its buffer.
@@ -66,7 +57,7 @@ final class GroupSync {
     let count = writers.count { $0.wantsSync }
     guard count > 0 else { return nil }
     let began = monotonicNow()
-    let isTogether = folder != nil && choice.isTogether(count)
+    let isTogether = disk != nil && choice.isTogether(count)
     let whole: Result<Void, LogFailure>? = isTogether ? syncWhole() : nil
     if !isTogether, count > 1 { for writer in writers { writer.beginSync() } }
     for writer in writers { writer.finishSync(whole) }
@@ -84,7 +75,7 @@ final class GroupSync {
   private func passStops(_ writers: [LogWriter]) {
     let syncsCount = writers.reduce(0) { $0 + ($1.stop?.syncsCount ?? 0) }
     let othersCount = min(journaledCount, journal?.coveredCount ?? 0)
-    if writers.count > 1, folder != nil, choice.isTogether(syncsCount, besides: othersCount) {
+    if writers.count > 1, disk != nil, choice.isTogether(syncsCount, besides: othersCount) {
       passTogether(writers)
     } else {
       for writer in writers { writer.passStop() }
@@ -106,10 +97,10 @@ final class GroupSync {
   }
 
   private func syncWhole() -> Result<Void, LogFailure> {
-    guard let folder else { return .failure(.closed) }
+    guard let disk else { return .failure(.closed) }
     journaledCount = 0
     if failure == nil {
-      do { try SystemCalls.syncDisk(folder.descriptor, folder: folder.path) } catch { failure = error }
+      do { try disk.sync() } catch { failure = error }
     }
     return failure.map { .failure($0) } ?? .success(())
   }

@@ -36,8 +36,8 @@ struct BrokerFolders: Sendable {
       guard folders.filter({ $0.id == folder.id }).count == 1 else {
         throw Refusal(.dataCorrupt, "\(folder.path) has the same id as another folder: it is a copy")
       }
-      if let risk = folder.fileSystemRisk {
-        logger.warning("unsafe file system", ["folder": "\(folder.path)", "cause": "\(risk)"])
+      if let drawback = folder.fileSystemDrawback {
+        logger.warning("unsuitable file system", ["folder": "\(folder.path)", "cause": "\(drawback)"])
       }
     }
     all = folders

@@ -34,11 +34,21 @@ void newswire_flush_thread_cache(void);
 int newswire_peer_address(int fd, char *host, size_t host_size, int *port);
 int newswire_local_address(int fd, char *host, size_t host_size, int *port);
 
-/// 1 if `fd` is on an ext4 file system without a journal, otherwise 0. Negative errno if that is unknown.
-int newswire_lacks_journal(int fd);
+/// The cases of `FileSystem.Kind`.
+enum newswire_file_system {
+  newswire_file_system_journaled,
+  newswire_file_system_ext4_without_journal,
+  newswire_file_system_overlay,
+  newswire_file_system_local,
+  newswire_file_system_other,
+};
 
-/// Syncs the whole file system that contains `fd`. Negative errno on failure.
-int newswire_sync_file_system(int fd);
+/// The kind of file system that contains `path`; `other` if that cannot be found out.
+enum newswire_file_system newswire_file_system_of(const char *path);
+
+/// Syncs the whole file system that contains `fd`, and then, if asked to, flushes the disk's cache again. Negative errno on
+/// failure.
+int newswire_sync_file_system(int fd, int flushes_again);
 
 /// Atomically swaps the names of two files. Negative errno on failure.
 int newswire_swap_names(const char *path, const char *other);
