@@ -53,8 +53,7 @@ class Machines:
             self.make_certificates()
             for machine in MACHINES:
                 self.folder(machine).mkdir(parents=True, exist_ok=True)
-                if machine in BROKERS and self.disk_megabytes:
-                    self.disks[machine] = Disk(self.folder(machine) / "data", self.disk_megabytes).mount()
+                self.mount_disk(machine)
                 self.write_configuration(machine)
                 self.start(machine)
             until("an answer from every machine", self.is_serving, 30)
@@ -74,6 +73,10 @@ class Machines:
         for disk in self.disks.values():
             disk.unmount(keeps=kind is not None)
         self.network.stop()
+
+    def mount_disk(self, machine):
+        if machine in BROKERS and self.disk_megabytes:
+            self.disks[machine] = Disk(self.folder(machine) / "data", self.disk_megabytes).mount()
 
     def use_proxies(self, why):
         ports = {machine: self.port_of(machine) for machine in MACHINES}

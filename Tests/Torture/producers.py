@@ -128,13 +128,16 @@ class PlainProducer(threading.Thread):
             producer=broker.ProducerState(
                 producer_id=self.id, producer_epoch=self.epoch, base_sequence=batch.first
             ),
-            records=[types.Record(value=value) for value in batch.values],
+            records=[self.record(number, value) for number, value in enumerate(batch.values, batch.first)],
         )
         self.retries += batch.tries > 0
         batch.tries += 1
         # grpcio continues to connect only while a call is waiting.
         seconds = self.chance.choice([0.5, 1, 3, 8])
         batch.call = self.stub().Produce.future(request, timeout=seconds, wait_for_ready=True)
+
+    def record(self, _number, value):
+        return types.Record(value=value)
 
     def stub(self):
         return self.machines.broker(self.chance.choice(BROKERS))
