@@ -249,7 +249,8 @@ static int synced(long call, int fd) {
 
 int sync_file_range(int fd, off_t at, off_t count, unsigned flags) {
   struct fate fate;
-  if (meets_a_rule(faulty_sync, fd, NULL, &fate) && fate.error != 0) return failed(fate.error);
+  bool writes = flags & SYNC_FILE_RANGE_WRITE;
+  if (writes && meets_a_rule(faulty_sync, fd, NULL, &fate) && fate.error != 0) return failed(fate.error);
   return (int)syscall(SYS_sync_file_range, fd, at, count, flags);
 }
 

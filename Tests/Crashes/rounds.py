@@ -7,8 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 import grpc
 
 from Harness.cluster import until
-from Harness.records import is_written
+from Harness.records import consume_again, is_written
 from Harness.stubs import broker, types
+from PowerFailure.cached_disk import FRAGILE
 
 ROUNDS = int(os.environ.get("NEWSWIRE_CRASHES", "20"))
 
@@ -49,7 +50,7 @@ def crash_while_writing(cluster, chance, crash, value_bytes, rounds, requests=3,
 def write_keys(cluster, chance, count, value_bytes):
     """Sends one request with random keys to the topic `wide`. Returns them, or none if any has been refused."""
     keys = [chance.randbytes(8) for _ in range(count)]
-    records = [types.Record(key=key, value=bytes(value_bytes)) for key in keys]
+    records = [types.Record(key=key, value=FRAGILE * value_bytes) for key in keys]
     request = broker.ProduceRequest(topic="wide", acks=broker.ACKS_ALL, records=records)
     return set(keys) if is_written(cluster.broker().Produce(request, timeout=10)) else set()
 
@@ -60,7 +61,7 @@ def assert_stored_after_restart(cluster, keys):
     cluster.revive("broker")
     cluster.wait_until_serving()
     request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="wide", beginning=True)], until_end=True)
-    answers = list(cluster.broker().Consume(request, timeout=30, wait_for_ready=True))
+    answers = consume_again(cluster, request)
     assert [answer.error for answer in answers if answer.HasField("error")] == []
     lost = keys - {record.key for answer in answers for record in answer.records}
     assert not lost, f"{len(lost)} of {len(keys)} acknowledged records are lost"

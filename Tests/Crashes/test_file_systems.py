@@ -4,11 +4,13 @@ import contextlib
 import random
 import time
 
+import grpc
 import pytest
 
 from Crashes.load import Load
 from Crashes.nodes import Nodes
 from Crashes.rounds import ROUNDS, assert_stored_after_restart, crash_again_and_again, crash_while_writing, write_keys
+from Harness.cluster import until
 from PowerFailure.cached_disk import FILE_SYSTEMS, CachedDisk, cut_power
 
 REBOOTS = max(1, ROUNDS // 5)
@@ -102,3 +104,30 @@ def test_writes_to_many_logs_survive(machine, segment_bytes, value_bytes, reques
 
     machine.create_topic("wide", partitions=32, **{"segment.bytes": str(segment_bytes)})
     crash_while_writing(machine, machine.chance, crash, value_bytes, REBOOTS, requests)
+
+
+# Through FUSE, a second page cache hides what is on the disk.
+@pytest.mark.parametrize("file_system", ["ext4", "xfs", "btrfs"])
+@pytest.mark.parametrize("value_bytes", [300, 16_000], ids=["journal", "shared-syncs"])
+def test_a_write_that_the_disk_refuses_is_not_relied_on(machine, file_system, value_bytes):
+    """The page cache goes on showing what the disk has refused, and the kernel reports the failure to the next process too."""
+    acknowledged = set()
+
+    def write():
+        with contextlib.suppress(grpc.RpcError):
+            keys = write_keys(machine, machine.chance, 200, value_bytes)
+            acknowledged.update(keys)
+            return keys
+
+    machine.create_topic("wide", partitions=32)
+    for _ in range(REBOOTS):
+        assert write()
+        machine.disks["broker"].fail_a_write()
+        until("a refusal", lambda: not write())
+        # ext4 may be unable to read the refused blocks until it is mounted again.
+        if file_system != "ext4":
+            machine.kill("broker")
+            assert_stored_after_restart(machine, acknowledged)
+            assert write()
+        print(machine.cut_power("broker"))
+        assert_stored_after_restart(machine, acknowledged)

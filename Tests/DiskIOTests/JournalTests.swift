@@ -79,6 +79,22 @@ struct JournalTests {
     }
   }
 
+  @Test("is replayed again if the first sync fails, which may report an older failure", arguments: [1, 2])
+  func replayedAgain(failuresCount: Int) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    _ = try await bench.open(bench.folder()).append([batch()])
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    // Only a sync of the whole disk asks for the status.
+    let broken = Fault(.broken, next.path, calls: faulty_status, times: failuresCount)
+    let writes = Fault(.none, "\(next.path)/*.log", calls: faulty_write)
+    let folder = try? next.folder()
+    #expect(broken.changedCount == failuresCount && writes.seenCount == 2)
+    #expect((folder == nil) == (failuresCount == 2))
+    #expect(try journals(of: next).isEmpty == (failuresCount == 1))
+  }
+
   @Test(
     "owns up to rot anywhere but in its last group, until a registration has told of it", arguments: 0..<3,
     [0..<1, 20..<21, 100..<101, 0..<512])

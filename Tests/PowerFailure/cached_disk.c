@@ -2,12 +2,17 @@
 //
 // Writes reach IMAGE only with a flush. A byte on the standard input cuts the power at the next flush: it is the percentage
 // of the cached blocks that still get there. That flush hangs until the input ends, and later ones do nothing.
+//
+// After SIGUSR1, one of the next writes that contain 128 times `!` fails. The file system's own blocks have none.
 #define _GNU_SOURCE
 #define FUSE_USE_VERSION 31
 #include <err.h>
+#include <errno.h>
 #include <fuse3/fuse.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +27,7 @@ static char *durable, *cached;
 static bool *is_dirty;
 static size_t *dirty, dirty_count;
 static bool has_power = true;
+static atomic_bool is_failing;
 /// Held by each write and flush.
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -43,8 +49,20 @@ static int read_disk(const char *path, char *bytes, size_t count, off_t offset, 
   return (int)count;
 }
 
+static void begin_failing(int number) {
+  (void)number;
+  is_failing = true;
+}
+
+static bool fails(const char *bytes, size_t count) {
+  char mark[128];
+  memset(mark, '!', sizeof mark);
+  return is_failing && rand() % 4 == 0 && memmem(bytes, count, mark, sizeof mark) && atomic_exchange(&is_failing, false);
+}
+
 static int write_disk(const char *path, const char *bytes, size_t count, off_t offset, struct fuse_file_info *file) {
   (void)path, (void)file;
+  if (fails(bytes, count)) return -EIO;
   // As on a real disk, small writes overtake large ones. In their order, they would hide a flush that comes too early.
   if (count > 8 * block_bytes) usleep(2000);
   pthread_mutex_lock(&lock);
@@ -89,6 +107,7 @@ int main(int count, char **words) {
   is_dirty = calloc(disk_bytes / block_bytes, sizeof *is_dirty);
   dirty = calloc(disk_bytes / block_bytes, sizeof *dirty);
   if (durable == MAP_FAILED || cached == MAP_FAILED || !is_dirty || !dirty) err(1, "%s", words[1]);
+  signal(SIGUSR1, begin_failing);
   srand((unsigned)atoi(words[3]));
 
   struct fuse_operations operations = {

@@ -4,6 +4,7 @@ The shim believes what the manual promises of each system call. This shows what 
 """
 
 import os
+import signal
 import subprocess
 import time
 from dataclasses import astuple, dataclass
@@ -14,6 +15,8 @@ import pytest
 from Harness.cluster import until
 from Harness.preloading import program
 from Harness.tools import run, succeeds
+
+FRAGILE = b"!"
 
 
 @dataclass(frozen=True)
@@ -73,6 +76,10 @@ class CachedDisk:
     def cut_power(self, kept_percentage):
         """From now on, no sync returns. That much of what is in the disk's cache survives."""
         self.server.stdin.write(bytes([kept_percentage]))
+
+    def fail_a_write(self):
+        """One of the next writes that contain a run of `FRAGILE` fails with EIO."""
+        self.server.send_signal(signal.SIGUSR1)
 
     def release(self):
         """Lets the syncs return after all. A process that was killed in one cannot end before."""

@@ -139,6 +139,9 @@ enum SystemCalls {
     guard code == 0 else { throw failedSync(name(), code: code) }
   }
 
+  /// Keeps a write-back that has failed earlier, perhaps for another process, from failing the next sync or direct read.
+  static func dismissFailedWriteBack(_ file: FileReference) { file.withDescriptor(newswire_dismiss_failed_write_back) }
+
   /// Evicts the file's data from `position` on, so that it is read from the disk again. It must have been synced.
   static func forgetCached(_ descriptor: Int32, from position: Int, file: String) throws(LogFailure) {
     // Whole pages are evicted, and those may be large.

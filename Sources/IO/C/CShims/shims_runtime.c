@@ -153,6 +153,8 @@ int newswire_begin_sync(int fd) {
   return result == 0 || errno == ENOSYS || errno == ENOMEM ? 0 : -errno;
 }
 
+void newswire_dismiss_failed_write_back(int fd) { (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE); }
+
 // Added in Linux 6.5, with the same number on every architecture. The system's headers may be older.
 #ifndef SYS_cachestat
 #define SYS_cachestat 451

@@ -48,6 +48,8 @@ struct OpeningFiles: LogStorage {
   }
 
   func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
+    // Recovery finds out by itself what has not reached the disk.
+    SystemCalls.dismissFailedWriteBack(try files.open(file))
     guard others?.leftovers.areDurable == true else { return try files.invalidateCache(file, from: position) }
     try files.forgetCached(file, from: position)
   }

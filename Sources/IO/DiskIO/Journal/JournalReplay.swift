@@ -19,8 +19,13 @@ enum JournalReplay {
     let names = try SystemCalls.names(in: folder).filter { $0.hasPrefix(prefix) }
     guard !names.isEmpty else { return }
     let disk = try fileSystem.openWholeDisk()
-    try replay(names.map { "\(folder)/\($0)" }, in: folder, syncsEach: disk == nil)
-    try disk?.sync()
+    let paths = names.map { "\(folder)/\($0)" }
+    try replay(paths, in: folder, syncsEach: disk == nil)
+    do { try disk?.sync() } catch {
+      // The first sync also reports failures from before this process, if nobody has been told of them.
+      try replay(paths, in: folder, syncsEach: false)
+      try disk?.sync()
+    }
     for name in names where unlink("\(folder)/\(name)") != 0 {
       throw SystemCalls.failure("removing", "\(folder)/\(name)")
     }

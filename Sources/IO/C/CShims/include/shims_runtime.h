@@ -56,6 +56,9 @@ int newswire_swap_names(const char *path, const char *other);
 /// Starts writing the file's dirty pages to disk. They are durable only after a sync. Negative errno on failure.
 int newswire_begin_sync(int fd);
 
+/// Takes the report of a failed write-back that the kernel keeps for the file, so that no later call gets it.
+void newswire_dismiss_failed_write_back(int fd);
+
 /// 1 if `count` bytes from `offset` can be read without waiting for the disk, or if that is unknown; otherwise 0.
 int newswire_is_cached(int fd, int64_t offset, size_t count);
 
