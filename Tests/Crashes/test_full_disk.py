@@ -18,7 +18,8 @@ from Crashes.nodes import Nodes
 from Harness import stubs
 from Harness.cluster import Cluster, size_of, until
 from Harness.stubs import broker, coordinator, metadata, types
-from Harness.tools import succeeds
+from Harness.tools import run, succeeds
+from PowerFailure.cached_disk import make_file_system
 
 pytestmark = pytest.mark.timed
 
@@ -26,15 +27,24 @@ pytestmark = pytest.mark.timed
 class SmallDisk:
     """A file system for one folder, containing ballast that can be deleted to free space."""
 
-    def __init__(self, path, size):
+    def __init__(self, path, size, kind="tmpfs"):
         self.path = path
         path.mkdir(parents=True)
-        command = ["mount", "-t", "tmpfs", "-o", f"size={size}", "newswire-test", str(path)]
-        mounted = subprocess.run(command, capture_output=True, text=True, check=False)
+        source = ["-o", f"size={size}", "newswire-test"] if kind == "tmpfs" else ["-o", "loop", self.make_image(kind)]
+        mounted = subprocess.run(["mount", "-t", kind, *source, path], capture_output=True, text=True, check=False)
         if mounted.returncode != 0:
             pytest.skip(f"no file system can be mounted here, so no disk can be filled: {mounted.stderr.strip()}")
+        if kind != "tmpfs":
+            run("fallocate", "--length", shutil.disk_usage(path).free - size, path / "surplus")
         self.ballast = path / "ballast"
         self.ballast.write_bytes(bytes(size // 4))
+
+    def make_image(self, kind):
+        image = self.path.with_suffix(".image")
+        # XFS cannot be smaller.
+        run("truncate", "--size", "300M", image)
+        make_file_system(kind, image)
+        return image
 
     def make_room(self):
         self.ballast.unlink()
@@ -48,11 +58,11 @@ def cluster_on(scratch):
     """A cluster in which one service has a disk of limited size."""
     used = []
 
-    def start(service, size):
+    def start(service, size, kind="tmpfs"):
         settings = {"BROKERS_LEASE": "1s", "BROKERS_HEARTBEAT": "200ms", "RETENTION_CHECK_INTERVAL": "1s"}
         cluster = Nodes(scratch, environment={f"NEWSWIRE_{key}": value for key, value in settings.items()})
         cluster.prepare()
-        used.append((cluster, SmallDisk(cluster.folder(service) / "data", size)))
+        used.append((cluster, SmallDisk(cluster.folder(service) / "data", size, kind)))
         cluster.start_nodes()
         return used[-1]
 
@@ -123,8 +133,9 @@ def test_a_limit_on_the_size_of_files_is_like_a_full_disk(scratch):
         until("all records", lambda: refusal(lambda: consume(cluster)) is None and consume(cluster) == acknowledged)
 
 
-def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on):
-    cluster, disk = cluster_on("broker", 10 << 20)
+@pytest.mark.parametrize("kind", ["tmpfs", "xfs", "btrfs"])
+def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on, kind):
+    cluster, disk = cluster_on("broker", 10 << 20, kind)
     cluster.create_topic("orders", **{"segment.bytes": "1000000"})
     acknowledged = {}
 
@@ -152,7 +163,7 @@ def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on):
     # The restart may have freed the space used by the journal.
     assert_full(until("another refusal", lambda: refusal(produce)))
 
-    filler.unlink()
+    filler.unlink(missing_ok=True)
     disk.make_room()
     until("a write after there is room", lambda: refusal(produce) is None)
     for _ in range(10):

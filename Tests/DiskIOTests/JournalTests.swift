@@ -95,6 +95,25 @@ struct JournalTests {
     #expect(try journals(of: next).isEmpty == (failuresCount == 1))
   }
 
+  @Test("needs no room for a replay, unless a log lacks something", arguments: ["nothing", "its end", "a byte"])
+  func replayedWithoutRoom(lacking: String) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    for _ in 0..<3 { _ = try await log.append([batch()]) }
+    let name = try #require(try logFiles(of: bench.path).first)
+    var bytes = try Data(contentsOf: URL(fileURLWithPath: "\(bench.path)/\(name)"))
+    if lacking == "its end" { bytes.removeLast() }
+    if lacking == "a byte" { bytes[bytes.count / 2] ^= 1 }
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    try bytes.write(to: URL(fileURLWithPath: "\(next.path)/\(name)"))
+    let full = Fault(.full, "\(next.path)/*.log", calls: faulty_write, times: .max)
+    #expect(((try? next.folder()) != nil) == (lacking == "nothing"))
+    #expect(full.changedCount > 0)
+    #expect(try journals(of: next).isEmpty == (lacking == "nothing"))
+  }
+
   @Test(
     "owns up to rot anywhere but in its last group, until a registration has told of it", arguments: 0..<3,
     [0..<1, 20..<21, 100..<101, 0..<512])

@@ -56,9 +56,7 @@ class CachedDisk:
         self.memory = os.memfd_create("disk")
         os.ftruncate(self.memory, self.size)
         self.image = f"/proc/{os.getpid()}/fd/{self.memory}"
-        options = () if self.has_journal else ("-O", "^has_journal")
-        # mkfs.btrfs looks at all loop devices, and fails if another test's goes away meanwhile.
-        until("a new file system", lambda: succeeds(f"mkfs.{self.kind}", *options, self.image))
+        make_file_system(self.kind, self.image, *(() if self.has_journal else ("-O", "^has_journal")))
         self.folder.mkdir(exist_ok=True)
         self.below.mkdir(exist_ok=True)
         self.device.touch()
@@ -130,6 +128,11 @@ class CachedDisk:
             self.server.kill()
             self.server.wait()
             self.server = None
+
+
+def make_file_system(kind, image, *options):
+    # mkfs.btrfs looks at all loop devices, and fails if another test's goes away meanwhile.
+    until("a new file system", lambda: succeeds(f"mkfs.{kind}", *options, image))
 
 
 def cut_power(disks, kept_percentage):

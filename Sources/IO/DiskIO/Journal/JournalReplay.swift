@@ -103,13 +103,16 @@ enum JournalReplay {
     let descriptor = try SystemCalls.open(path, flags: 0)
     defer { close(descriptor) }
     var isComplete = true
-    for var run in runs {
+    for run in runs {
       guard run.position <= size else {
         isComplete = false
         continue
       }
       size = max(size, run.end)
-      try run.bytes.write(descriptor, upTo: run.bytes.count, at: run.position, file: path) { _ in }
+      do { try run.write(to: descriptor, file: path) } catch {
+        // Btrfs needs space even to overwrite. Unless the power has failed, nothing is missing.
+        guard case .diskFull = error, try run.isOnDisk(in: descriptor, file: path) else { throw error }
+      }
     }
     if syncs { try SystemCalls.syncData(descriptor, file: path) }
     return isComplete
@@ -122,6 +125,25 @@ private struct Run {
   var bytes = WriteParts()
 
   var end: Int { position + bytes.count }
+
+  func write(to descriptor: Int32, file: String) throws(LogFailure) {
+    var rest = bytes
+    try rest.write(descriptor, upTo: bytes.count, at: position, file: file) { _ in }
+  }
+
+  /// True if the disk itself has these bytes already. The page cache may show some that it has refused.
+  func isOnDisk(in descriptor: Int32, file: String) throws(LogFailure) -> Bool {
+    try SystemCalls.syncData(descriptor, file: file)
+    try SystemCalls.forgetCached(descriptor, from: position, file: file)
+    let found = UnsafeMutableRawBufferPointer.allocate(byteCount: bytes.count, alignment: 1)
+    defer { found.deallocate() }
+    guard try SystemCalls.read(descriptor, at: position, into: found, file: file) == found.count else { return false }
+    var rest = bytes
+    while let part = rest.take(rest.count) {
+      guard found.dropLast(rest.count).suffix(part.count).elementsEqual(part) else { return false }
+    }
+    return true
+  }
 }
 
 extension [Run] {
