@@ -151,7 +151,8 @@ def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on, k
     assert_full(error)
     assert len(acknowledged) > 50
     for _ in range(20):
-        assert_full(refusal(produce))
+        # XFS and Btrfs set more space aside for a write than it needs, and give that back later.
+        assert_full(refusal(produce) if kind == "tmpfs" else until("another refusal", lambda: refusal(produce)))
     assert_reads_go_on()
 
     # Fills the disk almost completely: the next start must manage without space.
