@@ -9,7 +9,6 @@ import grpc
 from Harness.cluster import until
 from Harness.records import consume_again, is_written
 from Harness.stubs import broker, types
-from PowerFailure.cached_disk import FRAGILE
 
 ROUNDS = int(os.environ.get("NEWSWIRE_CRASHES", "20"))
 
@@ -47,10 +46,10 @@ def crash_while_writing(cluster, chance, crash, value_bytes, rounds, requests=3,
             assert_stored_after_restart(cluster, acknowledged)
 
 
-def write_keys(cluster, chance, count, value_bytes):
+def write_keys(cluster, chance, count, value_bytes, filling=b"\0"):
     """Sends one request with random keys to the topic `wide`. Returns them, or none if any has been refused."""
     keys = [chance.randbytes(8) for _ in range(count)]
-    records = [types.Record(key=key, value=FRAGILE * value_bytes) for key in keys]
+    records = [types.Record(key=key, value=filling * value_bytes) for key in keys]
     request = broker.ProduceRequest(topic="wide", acks=broker.ACKS_ALL, records=records)
     return set(keys) if is_written(cluster.broker().Produce(request, timeout=10)) else set()
 

@@ -11,7 +11,7 @@ from Crashes.load import Load
 from Crashes.nodes import Nodes
 from Crashes.rounds import ROUNDS, assert_stored_after_restart, crash_again_and_again, crash_while_writing, write_keys
 from Harness.cluster import until
-from PowerFailure.cached_disk import FILE_SYSTEMS, CachedDisk, cut_power
+from PowerFailure.cached_disk import FILE_SYSTEMS, FRAGILE, CachedDisk, cut_power
 
 REBOOTS = max(1, ROUNDS // 5)
 
@@ -115,7 +115,7 @@ def test_a_write_that_the_disk_refuses_is_not_relied_on(machine, file_system, va
 
     def write():
         with contextlib.suppress(grpc.RpcError):
-            keys = write_keys(machine, machine.chance, 200, value_bytes)
+            keys = write_keys(machine, machine.chance, 200, value_bytes, FRAGILE)
             acknowledged.update(keys)
             return keys
 

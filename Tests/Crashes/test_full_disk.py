@@ -164,7 +164,8 @@ def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on, k
     # The restart may have freed the space used by the journal.
     assert_full(until("another refusal", lambda: refusal(produce)))
 
-    filler.unlink(missing_ok=True)
+    # A full XFS may have had no room even to create it.
+    filler.unlink(missing_ok=kind != "tmpfs")
     disk.make_room()
     until("a write after there is room", lambda: refusal(produce) is None)
     for _ in range(10):

@@ -12,7 +12,7 @@ from Torture.load import PARTITIONS, PROGRESS_WITHIN, TOPIC, Torture
 from Torture.machines import Machines
 from Torture.producers import PlainProducer
 
-SECONDS = float(os.environ.get("NEWSWIRE_TORTURE_SECONDS", "20"))
+SECONDS = float(os.environ.get("NEWSWIRE_POWER_SECONDS", "20"))
 FILE_SYSTEMS = {"coordinator-1": "ext4", "broker-1": "ext4", "broker-2": "xfs", "broker-3": "btrfs"}
 TABLE = "table"
 
