@@ -1,5 +1,9 @@
 # Sourced by generate.sh and check.sh: finds the tools, and fetches the Python packages that requirements.txt pins
 # into the build folder (not into the system). Sets `python` and defines `describe FILE`.
+if [ ! -d /usr/share/grpc-proto ]; then
+  echo "Messages are generated on Debian 12, with its grpc-proto and protoc-c: other versions would write other files." >&2
+  exit 1
+fi
 for tool in protoc protoc-gen-c python3; do
   command -v "$tool" >/dev/null || {
     echo "$tool is missing: apt-get install protobuf-compiler protobuf-c-compiler libprotobuf-dev grpc-proto python3 python3-pip" >&2

@@ -70,18 +70,19 @@ def test_the_page_names_every_library_that_the_programs_need(machines):
     linked = libraries(machines["one"].root / "usr/bin")
     # A development build uses the toolchain's own libraries.
     owners = {owner_of(path) for path in linked if os.path.basename(path) in needed and "/swift/" not in path}
-    # These are installed on every Debian.
-    assert owners - {"libc6", "libgcc-s1"} <= listed
+    # The first two are installed on every Debian, and LZ4 brings the third where it needs it.
+    assert owners - {"libc6", "libgcc-s1", "libxxhash0"} <= listed
     # Swift's runtime needs the C++ runtime, which does not show up as long as the toolchain provides it. The units use kill.
     assert listed - owners <= {"libstdc++6", owner_of("/bin/kill")}
 
 
 def owner_of(path):
+    """The package that has a file, by its name in Debian 12. Later ones also answer to that."""
     real = os.path.realpath(path)
     for name in (path, f"/usr{path}", real, real.removeprefix("/usr")):
         found = subprocess.run(["dpkg", "-S", name], capture_output=True, text=True, check=False)
-        if found.returncode == 0:
-            return found.stdout.split(":")[0]
+        if owner := re.search(r"^([^\s:]+):", found.stdout, re.MULTILINE):
+            return owner[1].removesuffix("t64")
     raise AssertionError(f"no package has {path}")
 
 

@@ -50,10 +50,12 @@ struct OrderTests {
     }
   }
 
-  @Test("both package lists name a package once, in lines of their own", arguments: ["build", "runtime"])
+  @Test(
+    "both package lists name a package once, in a line of its own or with its alternatives",
+    arguments: ["build", "runtime"])
   func packageLists(name: String) throws {
     let names = try SourceTree.text(of: "deploy/\(name)-packages.txt").split(separator: "\n")
-      .filter { !$0.hasPrefix("#") }
+      .filter { !$0.hasPrefix("#") }.flatMap { $0.split(separator: " | ") }
     #expect(!names.isEmpty)
     #expect(Set(names).count == names.count)
     for package in names { #expect(package.wholeMatch(of: #/[a-z0-9][a-z0-9.+-]+/#) != nil, "\(package)") }

@@ -1,4 +1,4 @@
-"""Python modules for gRPC's own protos, generated from Debian's grpc-proto."""
+"""Python modules for gRPC's own protos, generated from Debian's copies of them."""
 
 import importlib
 from pathlib import Path
@@ -8,6 +8,8 @@ import grpc
 from Harness import stubs
 
 INCLUDE = Path("/usr/share/grpc-proto")
+if not INCLUDE.exists():
+    INCLUDE = Path("/usr/share/gocode/src/google.golang.org/grpc/debian/missing-sources/grpc/grpc-proto/master")
 FILES = [
     "grpc/testing/empty.proto",
     "grpc/testing/messages.proto",
@@ -17,7 +19,7 @@ FILES = [
     "grpc/reflection/v1alpha/reflection.proto",
 ]
 
-stubs.generate([INCLUDE / file for file in FILES if (INCLUDE / file).exists()], [INCLUDE])
+stubs.generate([INCLUDE / file for file in FILES], [INCLUDE])
 # The generated modules extend a package that is already installed.
 grpc.__path__.append(str(stubs.OUT / "grpc"))
 
