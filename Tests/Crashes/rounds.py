@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import grpc
 
 from Harness.cluster import until
-from Harness.records import consume_again, is_written
+from Harness.records import consume_again, is_written, records_of
 from Harness.stubs import broker, types
 
 ROUNDS = int(os.environ.get("NEWSWIRE_CRASHES", "20"))
@@ -60,7 +60,5 @@ def assert_stored_after_restart(cluster, keys):
     cluster.revive("broker")
     cluster.wait_until_serving()
     request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="wide", beginning=True)], until_end=True)
-    answers = consume_again(cluster, request)
-    assert [answer.error for answer in answers if answer.HasField("error")] == []
-    lost = keys - {record.key for answer in answers for record in answer.records}
+    lost = keys - {record.key for record in records_of(consume_again(cluster, request))}
     assert not lost, f"{len(lost)} of {len(keys)} acknowledged records are lost"

@@ -37,6 +37,12 @@ def consume_again(cluster, request, number=1):
     return again(lambda *rest, **options: list(cluster.broker(number).Consume(*rest, **options)), request)
 
 
+def records_of(answers):
+    """The records in the answers of a `Consume` call, none of which may report an error."""
+    assert [answer.error for answer in answers if answer.HasField("error")] == []
+    return [record for answer in answers for record in answer.records]
+
+
 def read_records(cluster, topic, offset=None, number=1):
     """Every record from an offset, or from the beginning."""
     where = broker.ConsumePartition(topic=topic, partition=0)

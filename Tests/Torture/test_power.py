@@ -5,7 +5,7 @@ import os
 import random
 import time
 
-from Harness.records import COMPACT
+from Harness.records import COMPACT, records_of
 from Harness.stubs import broker, types
 from PowerFailure.cached_disk import CachedDisk, cut_power
 from Torture.load import PARTITIONS, PROGRESS_WITHIN, TOPIC, Torture
@@ -67,9 +67,7 @@ def verify_table(machines, writer):
     for partition in range(PARTITIONS):
         place = broker.ConsumePartition(topic=TABLE, partition=partition, beginning=True)
         request = broker.ConsumeRequest(partitions=[place], until_end=True)
-        answers = list(machines.broker("broker-1").Consume(request, timeout=30, wait_for_ready=True))
-        assert [answer.error for answer in answers if answer.HasField("error")] == []
-        records = [record for answer in answers for record in answer.records]
+        records = records_of(list(machines.broker("broker-1").Consume(request, timeout=30, wait_for_ready=True)))
         assert table_of(records) == writer.table(partition)
         assert len(records) < writer.sequences[partition], "nothing has been compacted"
 
