@@ -4,9 +4,14 @@ internal import RecordBatch
 internal import SegmentedLog
 
 /// Restores writes that a process had journaled but not yet synced in the logs themselves.
-enum JournalReplay {
+struct JournalReplay {
   /// The prefix of all journal file names.
   static let prefix = "journal-"
+
+  private let folder: String
+  private let paths: [String]
+  /// Without it, each file is synced on its own.
+  private let disk: WholeDisk?
 
   static func hasNotedLoss(in folder: String) -> Bool { access("\(folder)/\(LogFolder.lostWritesName)", F_OK) == 0 }
 
@@ -16,20 +21,20 @@ enum JournalReplay {
   /// Writes the contents of the folder's journals to its logs, syncs them, and deletes the journals.
   static func run(on fileSystem: FileSystem) throws(LogFailure) {
     let folder = fileSystem.folder
-    let names = try SystemCalls.names(in: folder).filter { $0.hasPrefix(prefix) }
-    guard !names.isEmpty else { return }
-    let disk = try fileSystem.openWholeDisk()
-    let paths = names.map { "\(folder)/\($0)" }
-    try replay(paths, in: folder, syncsEach: disk == nil)
+    let paths = try SystemCalls.names(in: folder).filter { $0.hasPrefix(prefix) }.map { "\(folder)/\($0)" }
+    guard !paths.isEmpty else { return }
+    try JournalReplay(folder: folder, paths: paths, disk: fileSystem.openWholeDisk()).restoreDurably()
+    for path in paths where unlink(path) != 0 { throw SystemCalls.failure("removing", path) }
+    try SystemCalls.syncFolder(folder)
+  }
+
+  private func restoreDurably() throws(LogFailure) {
+    try restore()
     do { try disk?.sync() } catch {
       // The first sync also reports failures from before this process, if nobody has been told of them.
-      try replay(paths, in: folder, syncsEach: false)
+      try restore()
       try disk?.sync()
     }
-    for name in names where unlink("\(folder)/\(name)") != 0 {
-      throw SystemCalls.failure("removing", "\(folder)/\(name)")
-    }
-    try SystemCalls.syncFolder(folder)
   }
 
   /// What is wrong with a journal's file.
@@ -39,29 +44,24 @@ enum JournalReplay {
     var hasSkipped = false
   }
 
-  private static func replay(_ paths: [String], in folder: String, syncsEach: Bool) throws(LogFailure) {
-    func replayAll() throws(LogFailure) -> [Findings] {
-      try paths.map { (path) throws(LogFailure) in try replay(path, in: folder, syncsEach: syncsEach) }
-    }
-    var findings = try replayAll()
+  private func restore() throws(LogFailure) {
+    var findings = try paths.map(replay)
     // A log may have pieces in both files of a journal, and nothing says which is older.
-    if findings.contains(where: \.hasSkipped) { findings = try replayAll() }
+    if findings.contains(where: \.hasSkipped) { findings = try paths.map(replay) }
     // A piece that still finds no place proves that synced bytes before it are gone.
     guard findings.contains(where: { $0.isCorrupt || $0.hasSkipped }) else { return }
     close(try SystemCalls.open("\(folder)/\(LogFolder.lostWritesName)", flags: O_CREAT))
   }
 
   /// Writes the pieces of a file's intact groups. There can be hundreds of thousands, so adjacent ones are joined.
-  private static func replay(_ path: String, in folder: String, syncsEach: Bool) throws(LogFailure) -> Findings {
+  private func replay(_ path: String) throws(LogFailure) -> Findings {
     guard let bytes = try SystemCalls.contents(path, bytesMax: 1 << 30) else { return Findings() }
     let outcome = bytes.withUnsafeBytes { bytes in
       var runs: [JournalPlace: [Run]] = [:]
-      let isCorrupt = forEachPiece(in: bytes) { runs[$1, default: []].add($0, at: $2) }
+      let isCorrupt = Self.forEachPiece(in: bytes) { runs[$1, default: []].add($0, at: $2) }
       return Result { () throws(LogFailure) in
         var findings = Findings(isCorrupt: isCorrupt)
-        for (place, runs) in runs where try !write(runs, to: place.path(in: folder), syncs: syncsEach) {
-          findings.hasSkipped = true
-        }
+        for (place, runs) in runs where try !write(runs, to: place.path(in: folder)) { findings.hasSkipped = true }
         return findings
       }
     }
@@ -97,7 +97,7 @@ enum JournalReplay {
   }
 
   /// Returns false if a run has been left out, because it lies beyond the file's end.
-  private static func write(_ runs: [Run], to path: String, syncs: Bool) throws(LogFailure) -> Bool {
+  private func write(_ runs: [Run], to path: String) throws(LogFailure) -> Bool {
     // The file has since been deleted, with its log or by retention.
     guard var size = try SystemCalls.size(path) else { return true }
     let descriptor = try SystemCalls.open(path, flags: 0)
@@ -114,7 +114,7 @@ enum JournalReplay {
         guard case .diskFull = error, try run.isOnDisk(in: descriptor, file: path) else { throw error }
       }
     }
-    if syncs { try SystemCalls.syncData(descriptor, file: path) }
+    if disk == nil { try SystemCalls.syncData(descriptor, file: path) }
     return isComplete
   }
 }
