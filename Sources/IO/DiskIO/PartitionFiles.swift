@@ -67,6 +67,8 @@ final class FileCache: Sendable {
   private let shortUntil = Atomic<Int64>(0)
   /// The number of files that are open for unsynced writes. Taking them out of the cache does not close them.
   let unsyncedCount = Atomic<Int>(0)
+  /// The number of threads that write to the folder.
+  let writersCount = Atomic<Int>(0)
 
   let fileSystem: FileSystem
   /// The folder's journals.
@@ -102,7 +104,9 @@ final class FileCache: Sendable {
   var hasTooManyUnsynced: Bool { unsyncedCount.load(ordering: .relaxed) > filesMax / 4 || isShort }
 
   /// How many logs one thread may write before it syncs them.
-  var groupMax: Int { isShort ? Self.groupMin : max(Self.groupMin, filesMax / 4 / max(journals.count, 1)) }
+  var groupMax: Int {
+    isShort ? Self.groupMin : max(Self.groupMin, filesMax / 4 / max(writersCount.load(ordering: .relaxed), 1))
+  }
 
   private var isShort: Bool {
     let end = shortUntil.load(ordering: .relaxed)
@@ -193,6 +197,9 @@ struct PartitionFiles: LogStorage, Sendable {
   var areTooManyUnsynced: Bool { cache.hasTooManyUnsynced }
   /// How many logs of the disk folder one thread may write before it syncs them.
   var groupMax: Int { cache.groupMax }
+
+  /// Counts another thread that writes to the disk folder.
+  func countWriter() { cache.writersCount.wrappingAdd(1, ordering: .relaxed) }
 
   /// Counts files that are kept open for unsynced writes, or no longer if negative.
   func countUnsynced(_ count: Int) { cache.unsyncedCount.wrappingAdd(count, ordering: .relaxed) }

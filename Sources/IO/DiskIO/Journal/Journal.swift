@@ -381,9 +381,6 @@ final class Journal: Sendable {
 final class Journals: Sendable {
   private let all = Mutex<[Journal]>([])
 
-  /// The number of threads that have written.
-  var count: Int { all.withLock { $0.count } }
-
   /// Creates a journal. Returns nil if that fails, or the file system cannot have one.
   func make(on fileSystem: FileSystem) -> Journal? {
     all.withLock { all in

@@ -61,6 +61,7 @@ public final class DiskThreads: Sendable {
   func threads(for files: PartitionFiles) -> FolderThreads {
     folders.withLock { folders in
       if let known = folders[files.folder] { return known }
+      files.countWriter()
       let new = FolderThreads(loop, progress: files.progress)
       folders[files.folder] = new
       return new
