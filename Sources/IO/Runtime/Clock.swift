@@ -19,14 +19,8 @@ func processorTime(_ clock: clockid_t) -> Duration {
 
 /// How long the calling thread has waited for a CPU while ready to run; nil if unknown.
 public func processorWait() -> Duration? {
-  let file = open("/proc/thread-self/schedstat", O_RDONLY | O_CLOEXEC)
-  guard file >= 0 else { return nil }
-  defer { close(file) }
-  var text = [UInt8](repeating: 0, count: 64)
-  let count = Glibc.read(file, &text, text.count)
-  guard count > 0 else { return nil }
   // Time running and time waiting to run, both in nanoseconds, and the number of time slices.
-  let numbers = String(decoding: text[..<count], as: UTF8.self).split(separator: " ")
+  let numbers = kernelText("/proc/thread-self/schedstat")?.split(separator: " ") ?? []
   guard numbers.count > 1, let waited = Int64(numbers[1]) else { return nil }
   return .nanoseconds(waited)
 }

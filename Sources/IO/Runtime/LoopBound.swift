@@ -1,4 +1,3 @@
-internal import CUV
 internal import Glibc
 internal import Synchronization
 
@@ -70,12 +69,9 @@ private final class Answer<R: Sendable>: Sendable {
 
 /// A process's event loops.
 public final class EventLoopGroup: Sendable {
-  /// The number of cores that this process may run on.
-  public static var coreCount: Int { Int(uv_available_parallelism()) }
-
   /// The number of loops for a process with this many cores: one for every two, which leaves room for the threads that
   /// write, sync or make records. More loops wake more often, and make smaller groups for each sync.
-  public static func usualCount(cores: Int = coreCount) -> Int { max(1, (cores + 1) / 2) }
+  public static func usualCount(cores: Int = Cores.count) -> Int { max(1, (cores + 1) / 2) }
 
   /// All loops, already started.
   public let loops: [EventLoop]

@@ -124,7 +124,7 @@ struct BenchOptions: Sendable {
     recordBytes = arguments.value(table.recordBytes)
     isKeyed = arguments.contains(Self.keyedFlag)
     producers = arguments.value(Self.producersOption)
-    clients = min(producers, arguments[Self.clientsOption] ?? EventLoopGroup.coreCount)
+    clients = min(producers, arguments[Self.clientsOption] ?? Cores.count)
     load = try Self.load(arguments, rate: arguments.value(table.rate))
     callersAreElsewhere = arguments.contains(Self.elsewhereFlag)
     let (seconds, rate) = (arguments[Self.secondsOption], arguments.value(table.rate))

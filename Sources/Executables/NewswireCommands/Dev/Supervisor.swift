@@ -135,7 +135,7 @@ actor Supervisor {
     let own = Self.ownVariables.union(settings.map(\.environmentVariable))
     var environment = processEnvironment().filter { !own.contains($0.key) }
     if node.role == .broker, environment["NEWSWIRE_LOOPS"] == nil {
-      environment["NEWSWIRE_LOOPS"] = "\(min(plan.brokerLoopCount(cores: EventLoopGroup.coreCount), 256))"
+      environment["NEWSWIRE_LOOPS"] = "\(min(plan.brokerLoopCount(cores: Cores.count), 256))"
     }
     return environment
   }

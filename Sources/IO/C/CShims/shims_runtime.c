@@ -9,6 +9,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -66,6 +67,12 @@ extern int mallctl(const char *name, void *old, size_t *old_size, void *new, siz
 
 void newswire_flush_thread_cache(void) {
   if (mallctl) mallctl("thread.tcache.flush", NULL, NULL, NULL, 0);
+}
+
+int newswire_allowed_cores(void) {
+  cpu_set_t allowed;
+  long count = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : sysconf(_SC_NPROCESSORS_ONLN);
+  return count > 1 ? (int)count : 1;
 }
 
 void newswire_name_thread(const char *name) {

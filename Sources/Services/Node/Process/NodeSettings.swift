@@ -52,7 +52,7 @@ public enum NodeKeys {
   public static let loops = ConfigurationKey(
     "loops", .integer(0...256), default: "0",
     meaning: "The number of event loops, each with its own thread. 0: one for every two cores that the process may "
-      + "run on. Set it if a CPU quota allows fewer.")
+      + "run on, or that its CPU quota allows.")
 
   /// The address that serves metrics.
   public static func metricsAddress(port: Int) -> ConfigurationKey<Endpoint> {

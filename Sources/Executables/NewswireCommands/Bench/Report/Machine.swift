@@ -19,7 +19,7 @@ struct Machine: Hashable, Sendable {
       withUnsafeBytes(of: field) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
     }
     return Machine(
-      cores: EventLoopGroup.coreCount, processor: processorName() ?? text(name.machine),
+      cores: Cores.count, processor: processorName() ?? text(name.machine),
       memoryMegabytes: Int64(sysconf(Int32(_SC_PHYS_PAGES))) * Int64(sysconf(Int32(_SC_PAGESIZE))) / 1_000_000,
       system: "\(text(name.sysname)) \(text(name.release)) \(text(name.machine))",
       load: SystemText.read("/proc/loadavg").flatMap { Double($0.prefix { $0 != " " }) } ?? 0)

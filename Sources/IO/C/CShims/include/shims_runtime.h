@@ -30,6 +30,9 @@ void newswire_name_thread(const char *name);
 /// Gives jemalloc back the freed memory that it keeps for the calling thread. Does nothing with another allocator.
 void newswire_flush_thread_cache(void);
 
+/// The number of cores that the calling process may run on; at least 1.
+int newswire_allowed_cores(void);
+
 /// Gets the numeric host, as text, and the port. 0 on success, negative errno on failure.
 int newswire_peer_address(int fd, char *host, size_t host_size, int *port);
 int newswire_local_address(int fd, char *host, size_t host_size, int *port);
