@@ -47,15 +47,17 @@ struct CipherTests {
 
   #if arch(x86_64)
     @Test(
-      "comes from a faster library, unless OpenSSL is new enough", arguments: zip(libraries, ["Intel", "Libgcrypt"]))
-    func library(gcm: newswire_gcm, name: String) {
+      "comes from a faster library, unless OpenSSL is too new for that",
+      arguments: [(NEWSWIRE_GCM_MULTI_BUFFER, "Intel", UInt32(0)), (NEWSWIRE_GCM_GCRYPT, "Libgcrypt", 5)])
+    func library(gcm: newswire_gcm, name: String, lastMinor: UInt32) {
       let (used, usual) = (newswire_gcm_cipher(gcm, "AES-128-GCM"), EVP_CIPHER_fetch(nil, "AES-128-GCM", nil))
       defer { for cipher in [used, usual] { EVP_CIPHER_free(cipher) } }
       let isOwn = String(cString: OSSL_PROVIDER_get0_name(EVP_CIPHER_get0_provider(used))) == "newswire"
       #expect(String(cString: OSSL_PROVIDER_get0_name(EVP_CIPHER_get0_provider(usual))) == "default")
-      #expect(isOwn == (OPENSSL_VERSION_MAJOR == 3 && OPENSSL_VERSION_MINOR == 0))
+      #expect(isOwn == (OPENSSL_version_major() == 3 && OPENSSL_version_minor() <= lastMinor))
       #expect(String(cString: newswire_gcm_name(gcm)).hasPrefix(isOwn ? name : "OpenSSL"))
-      #expect(TLSContext.cipherLibrary.hasPrefix("OpenSSL") == !isOwn)
+      // One of the two suits every processor.
+      if isOwn, lastMinor == 0 { #expect(!TLSContext.cipherLibrary.hasPrefix("OpenSSL")) }
     }
   #endif
 

@@ -21,6 +21,8 @@
 /// uses the client library may need AES-GCM in ways that TLS does not.
 typedef struct {
   const GCMLibrary *(*load)(void);
+  /// It is used up to this version of OpenSSL 3.
+  unsigned last_minor;
   bool is_tried;
   const GCMLibrary *library;
   /// NULL to use OpenSSL as it is.
@@ -29,8 +31,10 @@ typedef struct {
 
 static Source sources[] = {
     [NEWSWIRE_GCM_OPENSSL] = {.is_tried = true},
-    [NEWSWIRE_GCM_MULTI_BUFFER] = {newswire_load_multi_buffer},
-    [NEWSWIRE_GCM_GCRYPT] = {newswire_load_gcrypt}};
+    // Later versions have code of their own for AVX-512.
+    [NEWSWIRE_GCM_MULTI_BUFFER] = {newswire_load_multi_buffer, .last_minor = 0},
+    // None so far has any for VAES alone. Whether later ones call a provider in the same way is not known.
+    [NEWSWIRE_GCM_GCRYPT] = {newswire_load_gcrypt, .last_minor = 5}};
 /// The library whose provider is being started. OpenSSL passes no argument to it.
 static const GCMLibrary *starting;
 /// Guards `sources` and `starting`.
@@ -202,8 +206,8 @@ static int is_ordinary(OSSL_PROVIDER *provider, void *unused) {
 
 static void prepare(Source *source) {
   source->is_tried = true;
-  // Later versions of OpenSSL bring vectorized code of their own.
-  if (OPENSSL_VERSION_MAJOR != 3 || OPENSSL_VERSION_MINOR != 0) return;
+  // A program may run with another version than it was built with.
+  if (OPENSSL_version_major() != 3 || OPENSSL_version_minor() > source->last_minor) return;
   // A machine that is configured for FIPS or for other providers keeps its choice.
   OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL);
   if (EVP_default_properties_is_fips_enabled(NULL) || !OSSL_PROVIDER_do_all(NULL, is_ordinary, NULL)) return;

@@ -3,8 +3,9 @@
 
 #include <openssl/ssl.h>
 
-// OpenSSL 3.0 computes AES-GCM one block at a time. If a library is installed that uses the processor's vector
-// instructions (VAES), it is offered to OpenSSL as a provider. Everything else in TLS remains OpenSSL's.
+// OpenSSL computes AES-GCM one block at a time: 3.0 always, later versions without AVX-512. If a library is installed
+// that uses the processor's vector instructions (VAES), it is offered to OpenSSL as a provider. Everything else in TLS
+// remains OpenSSL's.
 
 /// Who computes AES-GCM. OpenSSL stands in for a library that cannot be used.
 typedef enum {
