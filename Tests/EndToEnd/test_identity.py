@@ -91,6 +91,12 @@ def test_tls_1_2_is_refused_and_1_3_speaks_http_2(cluster, role):
     assert is_logged_once(cluster, "1.3 is needed", f"{role}-1")
 
 
+def test_a_stranger_is_not_invited_to_compress_its_certificate(cluster):
+    command = ["openssl", "s_client", "-connect", f"localhost:{cluster.port('broker')}", "-alpn", "h2", "-trace"]
+    trace = subprocess.run(command, input="", capture_output=True, text=True, timeout=20, check=False).stdout
+    assert "compress_certificate" not in trace[trace.index("CertificateRequest") :]
+
+
 @pytest.mark.parametrize("role", ROLES)
 def test_nobody_comes_in_without_a_certificate_and_the_log_says_why_once(cluster, role):
     for _ in range(3):
