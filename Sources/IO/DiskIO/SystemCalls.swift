@@ -140,7 +140,7 @@ enum SystemCalls {
   }
 
   /// Keeps a write-back that has failed earlier, perhaps for another process, from failing the next sync or direct read.
-  static func dismissFailedWriteBack(_ file: FileReference) { file.withDescriptor(newswire_dismiss_failed_write_back) }
+  static func dismissFailedWriteBack(_ descriptor: Int32) { newswire_dismiss_failed_write_back(descriptor) }
 
   /// Evicts the file's data from `position` on, so that it is read from the disk again. It must have been synced.
   static func forgetCached(_ descriptor: Int32, from position: Int, file: String) throws(LogFailure) {

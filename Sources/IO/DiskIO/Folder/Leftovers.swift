@@ -1,3 +1,4 @@
+internal import Bytes
 internal import SegmentedLog
 internal import Synchronization
 
@@ -49,7 +50,7 @@ struct OpeningFiles: LogStorage {
 
   func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
     // Recovery finds out by itself what has not reached the disk.
-    SystemCalls.dismissFailedWriteBack(try files.open(file))
+    try files.open(file).withDescriptor(SystemCalls.dismissFailedWriteBack)
     guard others?.leftovers.areDurable == true else { return try files.invalidateCache(file, from: position) }
     try files.forgetCached(file, from: position)
   }

@@ -102,6 +102,8 @@ struct JournalReplay {
     guard var size = try SystemCalls.size(path) else { return true }
     let descriptor = try SystemCalls.open(path, flags: 0)
     defer { close(descriptor) }
+    // The runs are written again or compared with the disk, and recovery checks the rest.
+    SystemCalls.dismissFailedWriteBack(descriptor)
     var isComplete = true
     for run in runs {
       guard run.position <= size else {
