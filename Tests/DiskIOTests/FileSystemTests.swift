@@ -1,3 +1,4 @@
+import Bytes
 import CFaultyDisk
 import Foundation
 import Model
@@ -43,5 +44,28 @@ struct FileSystemTests {
     let syncs = Fault(.none, "\(copy.path)/*.log", calls: faulty_sync)
     try JournalReplay.run(on: FileSystem(folder: copy.path, kind: .other))
     #expect(syncs.seenCount == 3)
+  }
+}
+
+@Suite("A write to a full disk")
+struct FullFileSystemTests {
+  @Test(
+    "fails for good on NFS, where it may report what has been lost before", arguments: [FileSystem.Kind.nfs, .other])
+  func lostBefore(kind: FileSystem.Kind) throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let cache = FileCache(on: FileSystem(folder: bench.path, kind: kind), filesMax: 8)
+    let files = PartitionFiles(Workbench.partition(0), in: bench.path, cache: cache)
+    let segment = SegmentID(.zero)
+    for folder in [bench.path, files.path] { try SystemCalls.makeFolder(folder) }
+    _ = try files.create(.records(segment))
+    let full = Fault(.full, "\(files.path)/*.log", calls: faulty_write)
+    defer { full.end() }
+    let start = LogPosition(offset: .zero, segment: segment, position: 0)
+    let end = LogPosition(offset: Offset(1), segment: segment, position: 3)
+    let writer = LogWriter(files: files)
+    writer.performAlone(DiskOperation(effect: .write(at: start, end: end), generation: 0, body: ByteSlice([1, 2, 3])))
+    let failure: LogFailure? = if case .failed(let failure) = writer.takeOutcomes().last?.event { failure } else { nil }
+    #expect(failure?.isTransient == (kind != .nfs))
   }
 }

@@ -255,7 +255,7 @@ struct ReplacedLogTests {
 
   @Test("an open file is not kept if one was forgotten while it was opened: it may be the one that is gone")
   func files() throws {
-    let cache = FileCache(of: "/nowhere", filesMax: 10)
+    let cache = FileCache(on: FileSystem(of: "/nowhere"), filesMax: 10)
     let key = FileCache.Key(log: cache.nextLog(), file: .records(SegmentID(.zero)))
     func insert(since removals: UInt64?) -> Bool {
       cache.insert(FileReference(descriptor: -1) { _ in }, key, since: removals)

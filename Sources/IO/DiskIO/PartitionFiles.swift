@@ -77,10 +77,10 @@ final class FileCache: Sendable {
   /// Disk space kept for when the disk is full.
   let reserve: FolderReserve
 
-  init(of folder: String, filesMax: Int) {
+  init(on fileSystem: FileSystem, filesMax: Int) {
     self.filesMax = filesMax
-    fileSystem = FileSystem(of: folder)
-    reserve = FolderReserve(in: folder)
+    self.fileSystem = fileSystem
+    reserve = FolderReserve(in: fileSystem.folder)
   }
 
   /// True if direct I/O may be used.

@@ -131,6 +131,8 @@ enum newswire_file_system newswire_file_system_of(const char *path) {
     return newswire_file_system_journaled;
   case OVERLAYFS_SUPER_MAGIC:
     return newswire_file_system_overlay;
+  case NFS_SUPER_MAGIC:
+    return newswire_file_system_nfs;
   case F2FS_SUPER_MAGIC:
   case zfs_magic:
   case TMPFS_MAGIC:

@@ -13,6 +13,8 @@ struct FileSystem {
     case overlay
     /// Another one that the kernel keeps on a disk or in memory, or ext4 that may lack its journal.
     case local
+    /// Like `other`. Also, a write can take the report of an earlier one that the server has refused.
+    case nfs
     /// Through FUSE or a network, the sync can succeed without reaching any disk.
     case other
   }
@@ -22,7 +24,13 @@ struct FileSystem {
 
   /// Nil if files have to be synced one by one.
   func openWholeDisk() throws(LogFailure) -> WholeDisk? {
-    kind == .other ? nil : try WholeDisk(folder, needsSecondFlush: kind != .journaled)
+    kind == .nfs || kind == .other ? nil : try WholeDisk(folder, needsSecondFlush: kind != .journaled)
+  }
+
+  /// What the failure of a write means. A full disk is final if the next sync would not tell of records that it has lost.
+  func judge(_ failure: LogFailure) -> LogFailure {
+    guard kind == .nfs, case .diskFull(_, let file) = failure else { return failure }
+    return SystemCalls.failedSync(file, code: ENOSPC)
   }
 
   /// Why this is a bad place for data, and what to do; nil if nothing is known against it.
@@ -32,7 +40,7 @@ struct FileSystem {
     case .ext4WithoutJournal:
       "ext4 without a journal can lose synced files in a power failure: add one (tune2fs -j), or use XFS"
     case .overlay: "an overlay, such as a container's own files, can hide failed writes: use a volume"
-    case .other: "each file has to be synced on its own here, which is slow with many partitions: use XFS or ext4"
+    case .nfs, .other: "each file has to be synced on its own here, which is slow with many partitions: use XFS or ext4"
     }
   }
 }
@@ -46,6 +54,7 @@ extension FileSystem {
       case newswire_file_system_ext4_without_journal: .ext4WithoutJournal
       case newswire_file_system_overlay: .overlay
       case newswire_file_system_local: .local
+      case newswire_file_system_nfs: .nfs
       default: .other
       }
     self.init(folder: folder, kind: kind)

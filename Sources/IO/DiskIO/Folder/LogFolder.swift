@@ -81,7 +81,7 @@ public final class LogFolder: Sendable {
     listed = ReplicaList(in: path)
     try SystemCalls.makeFolder(path)
     cache = FileCache(
-      of: path, filesMax: max(openFilesMax ?? SystemCalls.descriptorsMax() * 2 / 3 / folderCount, 8))
+      on: FileSystem(of: path), filesMax: max(openFilesMax ?? SystemCalls.descriptorsMax() * 2 / 3 / folderCount, 8))
     lock = try FolderLock(path)
     let used = try SystemCalls.contents(path + "/" + FolderUse.fileName, bytesMax: 4096)
     let isUnused = used == nil ? try Self.partitions(in: path).isEmpty : false

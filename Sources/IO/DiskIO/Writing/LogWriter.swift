@@ -313,7 +313,7 @@ final class LogWriter: @unchecked Sendable {
         // The log has nothing to ask a sync for, which alone would let go of the file.
         unsynced = unsyncedBefore
       }
-      fail(error, run.generation)
+      fail(files.fileSystem.judge(error), run.generation)
       return
     }
     outcomes.append(.init(event: .written(run.end), generation: run.generation))

@@ -43,6 +43,7 @@ enum newswire_file_system {
   newswire_file_system_ext4_without_journal,
   newswire_file_system_overlay,
   newswire_file_system_local,
+  newswire_file_system_nfs,
   newswire_file_system_other,
 };
 
