@@ -18,7 +18,8 @@ final class SharedBatches: DeferredWork {
 
   /// Adds the request's records to a batch, which will answer the call. Returns false if the request is not fit for that.
   func add(
-    _ request: NewswireV1.ProduceRequest, _ call: SharedBatch.Call, _ calls: BrokerCalls, on lane: BrokerLane
+    _ request: NewswireV1.ProduceRequest, _ call: SharedBatch.Call, _ calls: BrokerCalls,
+    on lane: BrokerLane
   ) -> Bool {
     if gathered.isEmpty { now = wallClock() }
     guard let small = SmallRequest(request, on: lane, at: now) else { return false }

@@ -28,7 +28,7 @@ struct SmallRequest {
   private let turn: KeylessPartitioner.Turn?
 
   /// Nil if the request is not fit to share a batch.
-  init?(_ request: NewswireV1.ProduceRequest, on lane: BrokerLane, at now: Timestamp) {
+  init?(_ request: borrowing NewswireV1.ProduceRequest, on lane: borrowing BrokerLane, at now: Timestamp) {
     guard request.isPlain, !lane.isStopping, let acks = Acks(request.acks), let patience = request.patience,
       let topic = try? lane.topic(called: request.topic, id: request.topicID), !topic.isInternal,
       let bytes = Self.size(of: request.records, in: topic, at: now)
