@@ -3,6 +3,7 @@
 import json
 import os
 import signal
+import subprocess
 import threading
 import xml.etree.ElementTree as ElementTree
 
@@ -181,6 +182,12 @@ def test_the_limit_is_measured_for_both_sizes_with_and_without_syncs(newswire, t
     assert list(tmp_path.iterdir()) == []
     found = report(newswire, "limit", "--bytes", "4MiB", "--data", tmp_path, "--only", "synced", "--batch-bytes", "1MiB")
     assert [result["measured"] for result in found["results"]] == ["limit, produced, synced, 1 MiB"]
+
+
+def test_the_limit_needs_no_cluster_and_no_certificate(cluster, tmp_path):
+    command = [cluster.binaries / "newswire", "bench", "limit", "--bytes", "1MiB", "--only", "synced"]
+    ended = subprocess.run(command, cwd=tmp_path, env={}, capture_output=True, text=True, timeout=30, check=False)
+    assert ended.returncode == 0 and "limit, produced, synced, 1 MiB" in ended.stdout, ended.stderr
 
 
 def test_the_limit_of_a_latency_is_a_synced_round_trip(newswire, tmp_path):

@@ -32,11 +32,6 @@ enum ConnectionOptions {
       connectTimeout: .seconds(6))
   }
 
-  /// The paths of the user's certificate and key.
-  static func ownCertificate(_ arguments: Arguments) throws -> (certificate: String, key: String) {
-    (try required(certificate, arguments), try required(key, arguments))
-  }
-
   private static func required(_ option: CommandOption<String>, _ arguments: Arguments) throws -> String {
     if let value = arguments[option] { return value }
     let name = option.declaration.name

@@ -40,8 +40,8 @@ enum LimitCommand {
       cache with one read and sends it with one write. Answered: the sender waits until each batch is synced, which is
       the limit for latencies, and for callers that wait for their records.
 
-      In the results, "broker" is that thread, "client" is the thread at the other end, and a record is a batch. Uses
-      --cert and --key for the connection.
+      In the results, "broker" is that thread, "client" is the thread at the other end, and a record is a batch. No
+      cluster is needed.
       """,
     options: [size, folder, batchBytes, kinds, rate, warmMemory] + BenchReport.options,
     examples: [
@@ -54,7 +54,6 @@ enum LimitCommand {
   ) { arguments in
     let earlier = try BenchReport.earlier(arguments)
     let machine = Machine.current()
-    let (certificate, key) = try ConnectionOptions.ownCertificate(arguments)
     let bytes = arguments.value(size)
     let warm = try arguments[warmMemory].map(MemoryWarmer.checked) ?? min(2 * bytes, MemoryWarmer.availableBytes / 2)
     let chosen = arguments.all(kinds)
@@ -73,9 +72,7 @@ enum LimitCommand {
       for batch in batches.isEmpty ? [128 << 10, 1 << 20] : batches {
         try MemoryWarmer.warm(warm)
         let total = max(1, bytes / batch) * batch
-        let pipe = TLSPipe(
-          certificate: certificate, key: key, folder: arguments[folder] ?? ".", batchBytes: batch, totalBytes: total,
-          work: work)
+        let pipe = TLSPipe(folder: arguments[folder] ?? ".", batchBytes: batch, totalBytes: total, work: work)
         results.append(try await measure(kind, pipe))
       }
     }

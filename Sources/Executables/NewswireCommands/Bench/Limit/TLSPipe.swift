@@ -27,8 +27,6 @@ struct TLSPipe: Sendable {
     let receiver: Double
   }
 
-  let certificate: String
-  let key: String
   /// Where the file is.
   let folder: String
   let batchBytes: Int
@@ -65,7 +63,7 @@ struct TLSPipe: Sendable {
     let socket = accept(listener, nil, nil)
     guard socket >= 0 else { throw CommandError.system("cannot accept a connection") }
     defer { close(socket) }
-    let session = try TLSPipeSession(TLS_server_method(), socket, certificate: certificate, key: key)
+    let session = try TLSPipeSession(asServer: true, socket)
     session.readAhead()
     let (output, syncs, answers): (Int32?, Bool, Bool) =
       switch work {
@@ -99,7 +97,7 @@ struct TLSPipe: Sendable {
       }
     }
     guard connected == 0 else { throw CommandError.system("cannot connect to the receiver") }
-    let session = try TLSPipeSession(TLS_client_method(), socket, certificate: certificate, key: key)
+    let session = try TLSPipeSession(asServer: false, socket)
     try session.finish(SSL_connect(session.ssl), "connect")
     try session.gatherWrites(batchBytes)
     let batch = UnsafeMutableRawBufferPointer.allocate(byteCount: batchBytes, alignment: 4096)

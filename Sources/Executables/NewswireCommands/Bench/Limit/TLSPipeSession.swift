@@ -1,6 +1,8 @@
 internal import COpenSSL
 internal import CShims
+internal import Certificates
 internal import Glibc
+internal import Model
 
 /// One end of a TLS connection over a blocking socket. Names are not verified, because both ends are in this process.
 final class TLSPipeSession {
@@ -12,13 +14,12 @@ final class TLSPipeSession {
   /// Buffers encrypted data until a batch is complete. Owned by `ssl`.
   private var gathering: OpaquePointer?
 
-  init(_ method: OpaquePointer?, _ socket: Int32, certificate: String, key: String) throws {
-    guard let context = newswire_tls_context(method), shims_tls_restrict(context) != 0,
+  init(asServer isServer: Bool, _ socket: Int32) throws {
+    guard let context = newswire_tls_context(isServer ? TLS_server_method() : TLS_client_method()),
+      shims_tls_restrict(context) != 0,
       SSL_CTX_set_ciphersuites(context, Self.cipherSuite) == 1,
-      SSL_CTX_use_certificate_chain_file(context, certificate) == 1,
-      SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) == 1, let ssl = SSL_new(context),
-      SSL_set_fd(ssl, socket) == 1
-    else { throw CommandError("cannot use the certificate \(certificate) with the key \(key)") }
+      try !isServer || Self.useNewCertificate(in: context), let ssl = SSL_new(context), SSL_set_fd(ssl, socket) == 1
+    else { throw CommandError("OpenSSL cannot create a connection with \(Self.cipherSuite)") }
     self.context = context
     self.ssl = ssl
     var one: Int32 = 1
@@ -28,6 +29,19 @@ final class TLSPipeSession {
   deinit {
     SSL_free(ssl)
     SSL_CTX_free(context)
+  }
+
+  /// Any certificate will do, so that no cluster is needed. Returns false if OpenSSL refuses it.
+  private static func useNewCertificate(in context: OpaquePointer) throws -> Bool {
+    let made = try CertificateAuthority.make(kind: .node, cluster: "limit")
+    return (made.certificate + made.key).withUnsafeBytes { text in
+      guard let input = BIO_new_mem_buf(text.baseAddress, Int32(text.count)) else { return false }
+      defer { BIO_free(input) }
+      let (certificate, key) = (PEM_read_bio_X509(input, nil, nil, nil), PEM_read_bio_PrivateKey(input, nil, nil, nil))
+      defer { X509_free(certificate) }
+      defer { EVP_PKEY_free(key) }
+      return SSL_CTX_use_certificate(context, certificate) == 1 && SSL_CTX_use_PrivateKey(context, key) == 1
+    }
   }
 
   /// Reads four whole TLS records (about 64 KiB) from the socket at once instead of one at a time.
