@@ -2,6 +2,7 @@ import Bytes
 import CFaultyDisk
 import Foundation
 import Model
+import Runtime
 import SegmentedLog
 import Testing
 
@@ -61,6 +62,15 @@ final class CoveredFilesTests {
   func many() throws {
     covered.add((0..<5000).map { piece($0, in: files[0]) })
     #expect(try covered.places.count == 5000 && !covered.syncEach(in: folder) { _ in true })
+  }
+
+  @Test("are worth keeping open for a second after a write, in the first minute, unless there are too many")
+  func keptOpen() {
+    let now = monotonicNow()
+    #expect(covered.keptOpenUntil(writtenAt: now) > now && covered.keptOpenUntil(writtenAt: now) <= now + .seconds(1))
+    #expect(covered.keptOpenUntil(writtenAt: now + .seconds(100)) <= now + .seconds(60))
+    covered.add((0..<5000).map { piece($0, in: files[0]) })
+    #expect(covered.keptOpenUntil(writtenAt: now) == now)
   }
 
   @Test("fail if another thread's sync has been told of a failure")

@@ -79,6 +79,22 @@ struct JournalTests {
     }
   }
 
+  @Test("has a resting log keep its file open for as long as others write")
+  func keptOpen() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let logs = try await open(2, in: bench.folder(), on: bench)
+    let folder = "\(bench.path)/\(Workbench.partition(0))/"
+    _ = try await logs[0].append([batch()])
+    try await until("a rest within a second of a write") {
+      _ = try await logs[1].append([batch()])
+      return try await logs[0].get { $0.rest() }
+    }
+    #expect(try openFilesCount(below: folder) > 0)
+    try await until("the pause") { try await !logs[0].get { $0.rest() } }
+    #expect(try openFilesCount(below: folder) == 0)
+  }
+
   @Test("is replayed again if the first sync fails, which may report an older failure", arguments: [1, 2])
   func replayedAgain(failuresCount: Int) async throws {
     let bench = try Workbench()
@@ -418,7 +434,7 @@ struct JournalTests {
     let content = try batch(1, bytes: 4000)
     // A turn has 12.5 MiB, which is less than a log takes to be written back by itself.
     for _ in 0..<30 where try journals(of: bench).allSatisfy({ $0.size < 11 << 20 }) {
-      try await logs[0].get { $0.rest() }
+      try await logs[0].get { $0.releaseFiles() }
       try await append(content, toEach: logs)
     }
     let syncs = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)

@@ -293,7 +293,7 @@ struct ReplacedLogTests {
     await #expect(throws: LogFailure.self) { try await log.append([batch()]) }
     full.end()
     try await until("no open files") {
-      try await log.get { $0.rest() }
+      _ = try await log.get { $0.rest() }
       return try openFilesCount(below: "\(bench.path)/\(Workbench.partition(0))") == 0
     }
   }

@@ -436,16 +436,21 @@ public final class PartitionLog {
 
   /// Frees memory kept for future appends, and closes the files. Call it when the log has been idle for a while. If it
   /// has to be synced first, the owner is notified afterwards and calls this again.
-  public func rest() {
+  ///
+  /// - Returns: True if the files stay open for a journal. Call it again later then.
+  @discardableResult
+  public func rest() -> Bool {
     if writtenWaiters.isEmpty { writtenWaiters = [] }
     if syncedWaiters.isEmpty { syncedWaiters = [] }
     tail.letGo()
     log.rest()
     if log.state == .open, log.syncedEnd.offset < log.end.offset { syncSoon() }
     // The writer must stay while the disk may still report a failure.
-    guard handoversCount == 0, writer?.isQuiescent ?? true else { return }
+    guard handoversCount == 0, writer?.isQuiescent ?? true else { return false }
     writer = nil
+    guard !files.journals.areAboutToSync(files.partition) else { return true }
     releaseFiles()
+    return false
   }
 
   /// Readies this tick's handover for the writing thread.

@@ -1,5 +1,7 @@
 internal import Bytes
 internal import Glibc
+internal import Model
+internal import Runtime
 internal import SegmentedLog
 
 /// The log files that a replay of a journal's file would write to, and how they are made durable without holding up the journal.
@@ -17,7 +19,10 @@ struct CoveredFiles {
   private static let sliceBytes = 1 << 20
   /// With less for each log, those slices would double the disk's requests, and the last sync would take nearly as long.
   private static let slicedBytesPerLogMin = 16 << 10
+  /// After a longer turn, or one with such a pause, a sync of the whole disk delays too few writes to matter.
+  private static let busyTurn = (lengthMax: Duration.seconds(60), pauseMax: Duration.seconds(1))
 
+  private let began = monotonicNow()
   private(set) var places: Set<JournalPlace> = []
   /// Nil once there are too many.
   private var files: [(place: JournalPlace, written: Written)]? = []
@@ -29,6 +34,11 @@ struct CoveredFiles {
       files?.append((pieces[index].place, Written(file: pieces[index].file)))
     }
     if places.count > Self.filesMax { files = nil }
+  }
+
+  /// Until when it pays to keep the files open for `syncEach`, unless more is written after `now`.
+  func keptOpenUntil(writtenAt now: Instant) -> Instant {
+    files == nil ? now : min(now + Self.busyTurn.pauseMax, began + Self.busyTurn.lengthMax)
   }
 
   /// Syncs each file while `isTime` returns true for the fraction done. Returns true if all are durable.

@@ -1,6 +1,7 @@
 internal import Bytes
 internal import Glibc
 internal import Model
+internal import Runtime
 internal import SegmentedLog
 internal import Synchronization
 
@@ -95,6 +96,8 @@ final class Journal: Sendable {
   /// A superset of the logs that the files cover. Lets `forget` skip others without waiting for `state`, which is
   /// locked during each sync.
   private let logs = Mutex<Set<TopicPartition>>([])
+  /// Until when those should keep their files open, on the monotonic clock.
+  private let keptOpenUntil = Atomic<Int64>(0)
   private let jobs = WorkQueue<Job>()
   private let settling: NamedThread
 
@@ -175,6 +178,7 @@ final class Journal: Sendable {
     // The first group invalidates the file's previous contents.
     if half.end == 0 { half.covered = CoveredFiles(pieces) }
     half.end += size
+    keptOpenUntil.store(half.covered.keptOpenUntil(writtenAt: monotonicNow()).rawValue, ordering: .relaxed)
   }
 
   /// Writes a group with direct I/O, which saves a copy and the page cache's bookkeeping. Returns false if that does not
@@ -315,6 +319,11 @@ final class Journal: Sendable {
 
   // MARK: Any thread
 
+  /// True if the files of `log` are going to be synced soon, which takes a sync of the whole disk if they have been closed.
+  func isAboutToSync(_ log: TopicPartition) -> Bool {
+    monotonicNow().rawValue < keptOpenUntil.load(ordering: .relaxed) && logs.withLock { $0.contains(log) }
+  }
+
   /// Makes sure that nothing is replayed to `log` if `isConcerned` returns true for the files that this journal covers.
   /// Call it before such a file gets different bytes or its name is reused.
   func forget(_ log: TopicPartition, if isConcerned: (Set<JournalPlace>) -> Bool) throws(LogFailure) {
@@ -389,6 +398,9 @@ final class Journals: Sendable {
       return journal
     }
   }
+
+  /// True if some journal is about to sync the files of `log`, which should stay open until then.
+  func areAboutToSync(_ log: TopicPartition) -> Bool { all.withLock { $0.contains { $0.isAboutToSync(log) } } }
 
   /// Makes sure that nothing is replayed to this file. Call it before the file gets different bytes or its name is
   /// reused.

@@ -328,6 +328,7 @@ final class LocalPartition {
       turns = min(turns ?? .max, turnsToRest)
     } else if turns != 1 {
       rest()
+      if log.rest() { turns = min(turns ?? .max, Self.turnsToRest) }
       if lane.shedMemory(of: log, in: folder) { turns = 1 }
     }
     // The work above may already have scheduled a visit.
@@ -392,7 +393,6 @@ final class LocalPartition {
     if readers?.isEmpty == true { readers = nil }
     if deletions.isEmpty { deletions = [:] }
     state.rest()
-    log.rest()
     lane.replication.rest(place)
   }
 
