@@ -79,6 +79,30 @@ struct JournalTests {
     }
   }
 
+  @Test("takes the small writes of a group with a large one, which alone is synced in place")
+  func nextToLarge() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let logs = try await open(20, in: bench.folder(), on: bench)
+    _ = try await logs[1].append([batch()])
+    let contents = try logs.indices.map { try batch(bytes: $0 == 0 ? 1_000_000 : 10) }
+    let ofLarge = Fault(.none, "\(bench.path)/\(Workbench.partition(0))/*", calls: faulty_sync)
+    let ofJournal = Fault(.none, "\(bench.path)/journal-*", calls: faulty_sync)
+    let all = Fault(.none, "\(bench.path)*", calls: faulty_sync)
+    try await bench.on {
+      for (log, content) in zip(logs, contents) {
+        try log.bound.value.append(ByteSlice(content), leaderEpoch: .zero, sync: .immediately, now: wallClock())
+      }
+    }
+    for log in logs { try await until("the sync") { try await log.get { $0.syncedEndOffset == $0.logEndOffset } } }
+    // The large one's write-back is begun, and then waited for.
+    #expect([ofLarge, ofJournal, all].map(\.seenCount) == [2, 1, 3])
+    let next = try withoutPower(bench)
+    defer { next.stop() }
+    let again = try next.folder()
+    for index: Int32 in 2..<20 { #expect(try await next.open(again, index).read(0) == stamped(batch(), 0)) }
+  }
+
   @Test("has a resting log keep its file open for as long as others write")
   func keptOpen() async throws {
     let bench = try Workbench()

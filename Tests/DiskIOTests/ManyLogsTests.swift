@@ -138,6 +138,48 @@ struct ManyLogsTests {
     #expect(inode(manifest + ".new") == nil)
   }
 
+  /// Begins checkpoints of four logs, while the journal covers too many others for a sync of the whole disk.
+  private func beginFewCheckpoints(_ bench: Workbench, under fault: () -> Fault) async throws -> ([TestLog], Fault) {
+    let (folder, configuration) = (try bench.folder(), LogConfiguration(checkpointBytes: 2560))
+    var opened: [TestLog] = []
+    for index: Int32 in 0..<100 { opened.append(try await bench.open(folder, index, configuration)) }
+    for log in opened { _ = try await log.append([batch(2)]) }
+    let (logs, fault) = (Array(opened.prefix(4)), fault())
+    try await bench.on { for log in logs { log.bound.value.takeCheckpoint() } }
+    return (logs, fault)
+  }
+
+  private func checkpointOffsets(_ bench: Workbench, of logs: [TestLog]) async throws -> [Int64] {
+    for log in logs { try await until("the checkpoint") { try await log.get { !$0.isCheckpointing } } }
+    return try logs.indices.map { index in
+      let bytes = try Data(contentsOf: URL(filePath: bench.file("manifest", of: Int32(index))))
+      return try Manifest(decoding: Array(bytes)).checkpointOffset.rawValue
+    }
+  }
+
+  @Test("a few checkpoints write all their manifests before the first is renamed")
+  func abreast() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (logs, held) = try await beginFewCheckpoints(bench) { Fault(.held, "\(bench.path)/*", calls: faulty_rename) }
+    defer { held.end() }
+    try await until("the first renaming") { held.changedCount == 1 }
+    #expect((0..<4).allSatisfy { inode(bench.file("manifest.new", of: $0)) != nil })
+    held.end()
+    #expect(try await checkpointOffsets(bench, of: logs) == [2, 2, 2, 2])
+  }
+
+  @Test("one of them that finds no room holds up no other", arguments: [faulty_open, faulty_write, faulty_rename])
+  func abreastWithoutRoom(call: Int) async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (logs, full) = try await beginFewCheckpoints(bench) {
+      Fault(.full, bench.file("manifest.new", of: 1), calls: call, times: .max)
+    }
+    #expect(try await checkpointOffsets(bench, of: logs) == [2, 0, 2, 2])
+    #expect(try full.changedCount > 0 && openFilesCount(below: bench.file("manifest", of: 1)) == 0)
+  }
+
   /// The folder of a killed process that was using all logs, each with two records on the disk.
   private func killed() async throws -> Workbench {
     let bench = try Workbench()

@@ -191,7 +191,7 @@ enum SystemCalls {
   }
 
   /// A failure is final, even for lack of space, because it is unknown which names are on disk afterwards.
-  private static func syncFolder(_ descriptor: Int32, _ path: String) throws(LogFailure) {
+  static func syncFolder(_ descriptor: Int32, _ path: String) throws(LogFailure) {
     guard fsync(descriptor) == 0 else { throw failedSync(path) }
   }
 
@@ -212,28 +212,14 @@ enum SystemCalls {
     return whole.isEmpty ? "." : whole
   }
 
-  /// Atomically replaces the file `name`: writes a new file next to it, syncs, renames, and syncs the folder.
-  ///
-  /// After a temporary failure, the old file is still there.
+  /// Takes all steps of a `FileReplacement`.
   static func replace(_ name: String, in folder: String, with bytes: [UInt8]) throws(LogFailure) {
-    let names = try openFolder(folder)
-    defer { close(names) }
-    let path = folder + "/" + name
-    let beside = path + temporarySuffix
-    let descriptor = try open(beside, flags: O_CREAT | O_TRUNC)
-    do {
-      defer { close(descriptor) }
-      try write(descriptor, bytes, at: 0, file: beside)
-      try syncData(descriptor, file: beside)
-    } catch {
-      unlink(beside)
-      throw error
-    }
-    guard rename(beside, path) == 0 else { throw failure("renaming", beside) }
-    try syncFolder(names, folder)
+    let replacement = try FileReplacement(name, in: folder, with: bytes)
+    try replacement.rename()
+    try replacement.finish()
   }
 
-  private static let temporarySuffix = ".new"
+  static let temporarySuffix = ".new"
 
   /// Writes or overwrites the temporary file for `name`, without syncing it. A failed write removes it.
   static func writeTemporary(_ name: String, in folder: String, _ bytes: [UInt8]) throws(LogFailure) {

@@ -7,6 +7,8 @@ internal import SegmentedLog
 final class GroupSync {
   /// This many checkpoints at once count as frequent, and are worth a second manifest file for each log.
   private static let frequentCount = 8
+  /// How many logs have their files synced side by side. Each holds two more descriptors meanwhile.
+  private static let abreastMax = 8
 
   /// Without it, each file is synced on its own.
   private var disk: WholeDisk?
@@ -14,7 +16,8 @@ final class GroupSync {
   private var journal: Journal?
   /// Empty between groups.
   private var pieces: [JournalPiece] = []
-  /// The number of pieces that the journal has taken since the last sync of the whole disk.
+  /// The number of pieces that the journal has taken since the last sync of the whole disk. It fades with each sync in place,
+  /// or past small writes would slow down large ones for good.
   private var journaledCount = 0
   /// Set once a sync of the whole disk has failed. The next one would succeed, hiding what other logs have lost.
   private var failure: LogFailure?
@@ -32,32 +35,46 @@ final class GroupSync {
   /// Performs the writers' pending syncs. Small amounts go through the journal, using `memory` as its buffer.
   /// Returns how long it has taken to sync the logs' own files, if that was done.
   func finish(_ writers: [LogWriter], by memory: AlignedMemory) -> Duration? {
-    guard let journal, let outcome = append(writers, to: journal, by: memory) else { return syncFiles(of: writers) }
-    for writer in writers {
-      if let file = writer.finishSync(journaled: outcome) { journal.writeBack(file, of: writer.files) }
+    if append(writers, by: memory, where: { _ in true }) { return nil }
+    if areFewLarge(among: writers) {
+      for writer in writers where !writer.hasSmallWrites { writer.beginSync() }
+      append(writers, by: memory, where: \.hasSmallWrites)
     }
-    return nil
+    return syncFiles(of: writers)
   }
 
-  private func append(
-    _ writers: [LogWriter], to journal: Journal, by memory: AlignedMemory
-  ) -> Result<Void, LogFailure>? {
+  /// Performs the pending syncs of the writers that are meant, through the journal. Returns false if it does not take them.
+  @discardableResult
+  private func append(_ writers: [LogWriter], by memory: AlignedMemory, where isMeant: (LogWriter) -> Bool) -> Bool {
     defer { pieces.empty() }
-    for writer in writers where writer.wantsSync {
-      guard let recent = writer.recent else { return nil }
+    for writer in writers where writer.wantsSync && isMeant(writer) {
+      guard let recent = writer.recent else { return false }
       for piece in recent { pieces.append(piece) }
     }
-    guard !pieces.isEmpty, let outcome = journal.append(pieces, by: memory) else { return nil }
+    guard let journal, !pieces.isEmpty, let outcome = journal.append(pieces, by: memory) else { return false }
     journaledCount += pieces.count
-    return outcome
+    for writer in writers where isMeant(writer) {
+      if let file = writer.finishSync(journaled: outcome) { journal.writeBack(file, of: writer.files) }
+    }
+    return true
   }
+
+  /// True if only a few writers have too much for the journal. They should not make all others sync their own files.
+  private func areFewLarge(among writers: [LogWriter]) -> Bool {
+    let (all, small) = (writers.count(where: \.wantsSync), writers.count(where: \.hasSmallWrites))
+    return small > 1 && small < all && !choice.isTogether(all - small, besides: small + journaledFilesCount)
+  }
+
+  /// About how many files a sync of the whole disk would write back needlessly, as the journal covers them.
+  private var journaledFilesCount: Int { journaledCount == 0 ? 0 : min(journaledCount, journal?.coveredCount ?? 0) }
 
   /// Performs the writers' pending syncs in the logs' own files. Returns how long that has taken, if there were any.
   func syncFiles(of writers: [LogWriter]) -> Duration? {
     let count = writers.count { $0.wantsSync }
     guard count > 0 else { return nil }
     let began = monotonicNow()
-    let isTogether = disk != nil && choice.isTogether(count)
+    let isTogether = disk != nil && choice.isTogether(count, besides: journaledFilesCount)
+    journaledCount = journaledCount * 15 / 16
     let whole: Result<Void, LogFailure>? = isTogether ? syncWhole() : nil
     if !isTogether, count > 1 { for writer in writers { writer.beginSync() } }
     for writer in writers { writer.finishSync(whole) }
@@ -74,11 +91,11 @@ final class GroupSync {
   /// Takes the writers past their current stops.
   private func passStops(_ writers: [LogWriter]) {
     let syncsCount = writers.reduce(0) { $0 + ($1.stop?.syncsCount ?? 0) }
-    let othersCount = min(journaledCount, journal?.coveredCount ?? 0)
-    if writers.count > 1, disk != nil, choice.isTogether(syncsCount, besides: othersCount) {
+    if writers.count > 1, disk != nil, choice.isTogether(syncsCount, besides: journaledFilesCount) {
       passTogether(writers)
     } else {
-      for writer in writers { writer.passStop() }
+      let count = writers[0].files.areCrowded ? 1 : Self.abreastMax
+      for some in writers.chunks(ofCount: count) { LogWriter.passStops(abreast: Array(some)) }
     }
   }
 

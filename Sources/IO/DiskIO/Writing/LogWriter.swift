@@ -79,6 +79,8 @@ final class LogWriter: @unchecked Sendable {
   private var ahead: [DiskOperation] = []
   /// The operation at which the writer has paused.
   private(set) var stop: WriterStop?
+  /// The manifest of that stop, while it is being replaced without a sync of the whole disk.
+  private var replacement: FileReplacement?
   /// Removed files that are still open. Closing the last reference frees their space, which takes a while.
   private var removed: [FileReference] = []
   private static let removedMax = 64
@@ -133,7 +135,7 @@ final class LogWriter: @unchecked Sendable {
   func performAlone(_ operation: DiskOperation) {
     let operations = [operation]
     perform(operations)
-    while stop != nil { passStop() }
+    while stop != nil { Self.passStops(abreast: [self]) }
     finishWrites()
     finishSync()
     removed = []
@@ -191,8 +193,37 @@ final class LogWriter: @unchecked Sendable {
     if !isRefused(generation) { stop = WriterStop(matter: matter, generation: generation) }
   }
 
-  /// Performs the operation at the stop on its own, durably, and continues.
-  func passStop() {
+  /// Performs the operations at the writers' stops, with a sync for each file, and continues.
+  ///
+  /// All take each step before any takes the next, so the disk gets their writes together, and the file system's first commit
+  /// leaves the other syncs little to wait for.
+  static func passStops(abreast writers: [LogWriter]) {
+    let begun = writers.filter { writer in writer.attemptStep { () throws(LogFailure) in try writer.beginStop() } }
+    let named = begun.filter { writer in writer.attemptStep { () throws(LogFailure) in try writer.renameManifest() } }
+    for writer in named { writer.passStop() }
+  }
+
+  private func beginStop() throws(LogFailure) {
+    switch stop?.matter {
+    case .files(let through):
+      try SystemCalls.beginSync(try records(of: through.segment), name: files.path(.records(through.segment)))
+      for file in Self.indexes(of: through.segment) {
+        try SystemCalls.beginSync(try files.openOrCreate(file), name: files.path(file))
+      }
+    case .manifest(_, let bytes):
+      replacement = try FileReplacement(LogFile.manifest.name, in: files.path, with: bytes)
+    case .cut, .epochs, nil: break
+    }
+  }
+
+  private func renameManifest() throws(LogFailure) {
+    guard let replacement else { return }
+    if let created { try syncRecords(of: created) }
+    created = nil
+    try replacement.rename()
+  }
+
+  private func passStop() {
     guard let passed = stop.take() else { return }
     switch passed.matter {
     case .files(let through):
@@ -203,11 +234,9 @@ final class LogWriter: @unchecked Sendable {
         self.closeIndexes(of: through.segment)
         return .synced(through)
       }
-    case .manifest(let checkpoint, let bytes):
+    case .manifest(let checkpoint, _):
       attempt(passed.generation) { () throws(LogFailure) in
-        if let created = self.created { try self.syncRecords(of: created) }
-        self.created = nil
-        try SystemCalls.replace(LogFile.manifest.name, in: self.files.path, with: bytes)
+        try self.replacement.take()?.finish()
         return .checkpointed(checkpoint)
       }
     case .cut(let file, let reference):
@@ -251,7 +280,7 @@ final class LogWriter: @unchecked Sendable {
   private func attemptStep(_ body: () throws(LogFailure) -> Void) -> Bool {
     guard let passed = stop else { return false }
     do { try body() } catch {
-      stop = nil
+      (stop, replacement) = (nil, nil)
       fail(error, passed.generation)
       goOn()
       return false
@@ -325,6 +354,11 @@ final class LogWriter: @unchecked Sendable {
   /// True if a sync is pending.
   var wantsSync: Bool { wantedSync != nil }
 
+  /// True if a sync is pending for so little that a journal does it more cheaply.
+  var hasSmallWrites: Bool { wantsSync && recent != nil && recentBytes <= Journal.pieceBytesMax }
+
+  private var recentBytes: Int { recent?.reduce(0) { $0 + $1.bytes.count } ?? 0 }
+
   /// The size of the collected writes, if a pending sync will have to write them back from the page cache.
   var bytesToSync: Int {
     guard wantsSync, let run else { return 0 }
@@ -345,7 +379,7 @@ final class LogWriter: @unchecked Sendable {
   /// written back by now.
   func finishSync(journaled outcome: Result<Void, LogFailure>) -> FileReference? {
     let file = unsynced?.file
-    if wantsSync, let recent { journaledBytes += recent.reduce(0) { $0 + $1.bytes.count } }
+    if wantsSync { journaledBytes += recentBytes }
     finishSync(outcome)
     guard journaledBytes >= Self.journaledBytesMax else { return nil }
     journaledBytes = 0
@@ -400,16 +434,18 @@ final class LogWriter: @unchecked Sendable {
     if runs != nil { recent = SmallArray.none }
   }
 
+  private static func indexes(of segment: SegmentID) -> [LogFile] { [.offsetIndex(segment), .timeIndex(segment)] }
+
   /// Indexes are written once for each checkpoint. Left open, those of thousands of logs would displace their records'
   /// files from the cache.
   private func closeIndexes(of segment: SegmentID) {
     guard files.areCrowded else { return }
-    for file in [LogFile.offsetIndex(segment), .timeIndex(segment)] { files.forget(file) }
+    for file in Self.indexes(of: segment) { files.forget(file) }
   }
 
   private func syncFiles(of segment: SegmentID) throws(LogFailure) {
     try syncRecords(of: segment)
-    for file in [LogFile.offsetIndex(segment), .timeIndex(segment)] {
+    for file in Self.indexes(of: segment) {
       try SystemCalls.syncData(try files.openOrCreate(file), name: files.path(file))
     }
   }
