@@ -18,9 +18,9 @@ struct FileReplacement {
   init(_ name: String, in folder: String, with bytes: [UInt8]) throws(LogFailure) {
     self.folder = folder
     path = folder + "/" + name
-    names = FileReference(descriptor: try SystemCalls.openFolder(folder)) { close($0) }
+    names = FileReference(owning: try SystemCalls.openFolder(folder))
     let descriptor = try SystemCalls.open(path + SystemCalls.temporarySuffix, flags: O_CREAT | O_TRUNC)
-    temporary = FileReference(descriptor: descriptor) { close($0) }
+    temporary = FileReference(owning: descriptor)
     do {
       try SystemCalls.write(descriptor, bytes, at: 0, file: temporaryPath)
       try SystemCalls.beginSync(temporary, name: temporaryPath)

@@ -256,7 +256,7 @@ struct PartitionFiles: LogStorage, Sendable {
       do { descriptor = try SystemCalls.open(path(file), flags: flags) } catch { throw attributed(error) }
     }
     if Int(descriptor) >= cache.descriptorsEnd { cache.forgetHalf() }
-    let reference = FileReference(descriptor: descriptor) { close($0) }
+    let reference = FileReference(owning: descriptor)
     cache.insert(reference, .init(log: log, file: file, isDirectIO: isDirectIO), since: removals)
     return reference
   }

@@ -340,3 +340,8 @@ enum SystemCalls {
     guard rmdir(path) == 0 || errno == ENOENT else { throw failure("removing", path) }
   }
 }
+
+extension FileReference {
+  /// Closes `descriptor` when the last reference is released.
+  convenience init(owning descriptor: Int32) { self.init(descriptor: descriptor) { close($0) } }
+}

@@ -12,7 +12,7 @@ struct DamagedFiles: LogStorage {
   func size(of file: LogFile) throws(LogFailure) -> Int? { try SystemCalls.size("\(path)/\(file)") }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
-    let opened = FileReference(descriptor: try SystemCalls.open("\(path)/\(file)", flags: O_RDONLY)) { close($0) }
+    let opened = FileReference(owning: try SystemCalls.open("\(path)/\(file)", flags: O_RDONLY))
     return try SystemCalls.read(opened, at: position, into: buffer, name: file.name)
   }
 

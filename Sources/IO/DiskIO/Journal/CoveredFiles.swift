@@ -66,7 +66,7 @@ struct CoveredFiles {
       let path = place.path(in: folder)
       // The sync of the whole disk covers whatever is left out here.
       guard let descriptor = try? SystemCalls.open(path, flags: 0) else { continue }
-      let file = FileReference(descriptor: descriptor) { close($0) }
+      let file = FileReference(owning: descriptor)
       try SystemCalls.beginSync(file, name: path)
       if (index + 1).isMultiple(of: sliceCount) { try SystemCalls.syncData(file, name: path) }
     }

@@ -189,7 +189,7 @@ final class Journal: Sendable {
     do throws(LogFailure) {
       let file =
         if let open = half.directIO { open } else {
-          FileReference(descriptor: try SystemCalls.open(path, flags: O_CREAT | SystemCalls.directIO)) { close($0) }
+          FileReference(owning: try SystemCalls.open(path, flags: O_CREAT | SystemCalls.directIO))
         }
       half.directIO = file
       try file.withDescriptor { (descriptor) throws(LogFailure) in
@@ -205,7 +205,7 @@ final class Journal: Sendable {
 
   private func open(_ path: String) throws(LogFailure) -> FileReference {
     let descriptor = try SystemCalls.open(path, flags: O_CREAT)
-    let file = FileReference(descriptor: descriptor) { close($0) }
+    let file = FileReference(owning: descriptor)
     try SystemCalls.syncFolder(folder)
     return file
   }

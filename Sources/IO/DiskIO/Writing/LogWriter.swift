@@ -206,7 +206,7 @@ final class LogWriter: @unchecked Sendable {
   private func beginStop() throws(LogFailure) {
     switch stop?.matter {
     case .files(let through):
-      try SystemCalls.beginSync(try records(of: through.segment), name: files.path(.records(through.segment)))
+      try beginSyncOfRecords(of: through.segment)
       for file in Self.indexes(of: through.segment) {
         try SystemCalls.beginSync(try files.openOrCreate(file), name: files.path(file))
       }
@@ -370,9 +370,7 @@ final class LogWriter: @unchecked Sendable {
   func beginSync() {
     guard let (through, generation) = wantedSync, !isRefused(generation), !isSyncBegun else { return }
     isSyncBegun = true
-    do {
-      try SystemCalls.beginSync(try records(of: through.segment), name: files.path(.records(through.segment)))
-    } catch { fail(error, generation) }
+    do { try beginSyncOfRecords(of: through.segment) } catch { fail(error, generation) }
   }
 
   /// Performs the pending sync, given the outcome of a journal. Returns the log's own file if much of it should be
@@ -420,6 +418,10 @@ final class LogWriter: @unchecked Sendable {
   private func records(of segment: SegmentID) throws(LogFailure) -> FileReference {
     if let unsynced, unsynced.segment == segment { return unsynced.file }
     return try files.open(.records(segment))
+  }
+
+  private func beginSyncOfRecords(of segment: SegmentID) throws(LogFailure) {
+    try SystemCalls.beginSync(try records(of: segment), name: files.path(.records(segment)))
   }
 
   private func syncRecords(of segment: SegmentID) throws(LogFailure) {
