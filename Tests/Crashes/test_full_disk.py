@@ -1,6 +1,7 @@
 """With a full disk, changes are refused with a clear message, acknowledged data stays readable, and freeing space
 repairs everything."""
 
+import collections
 import contextlib
 import itertools
 import os
@@ -204,12 +205,18 @@ def test_records_can_be_deleted_again_and_again_while_a_producer_keeps_the_disk_
     done, refusals = threading.Event(), []
 
     def keep_writing():
+        """Does not wait for answers, so that a write that is bound to fail is always under way."""
+        produce, calls = cluster.broker().Produce, collections.deque()
         # Small records leave no block free.
         for size in itertools.cycle((50_000, 50_000, 2000)):
-            if done.is_set():
+            if done.wait(0.0005):
                 return
-            if refusal(lambda: produce_record(cluster, os.urandom(size))) is not None and size == 2000:
-                refusals.append(size)
+            request = broker.ProduceRequest(topic="orders", records=[types.Record(value=bytes(size))])
+            calls.append((size, produce.future(request, timeout=10, wait_for_ready=True)))
+            if len(calls) > 100:
+                sent, call = calls.popleft()
+                if call.exception() is not None and sent == 2000:
+                    refusals.append(sent)
 
     def delete(offset):
         wanted = broker.DeleteRecordsPartition(topic="orders", partition=0, before_offset=offset)
@@ -219,9 +226,9 @@ def test_records_can_be_deleted_again_and_again_while_a_producer_keeps_the_disk_
     writer = threading.Thread(target=keep_writing)
     writer.start()
     try:
-        for offset in (20, 40, 60):
+        for offset in range(20, 140, 20):
             until("a full disk", lambda count=len(refusals): len(refusals) > count + 10)
-            until("a deletion", lambda offset=offset: delete(offset), 15)
+            until("a deletion", lambda offset=offset: delete(offset), 5)
     finally:
         done.set()
         writer.join()

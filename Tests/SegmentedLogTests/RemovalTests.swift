@@ -72,6 +72,28 @@ struct RemovalTests {
     #expect(host.disk.fileNames().allSatisfy { !$0.hasPrefix("\(SegmentID(.zero))") })
   }
 
+  @Test("a retry that is refused with a write before it is repeated ahead of all further writes")
+  func behindFailingWrite() throws {
+    try putOffRemoval()
+    host.disk.bytesMax = 0
+    try host.append(batch())
+    host.ask { log, effects in log.mend(into: &effects) }
+    try host.perform(host.queue.count)
+    #expect(host.failures.count == 2 && host.queue.first?.effect == .releaseReserve)
+    host.disk.bytesMax = .max
+    try host.perform()
+    #expect(filesCount == 2 && !host.log.needsRepair)
+  }
+
+  @Test("it is repeated only once, so that a disk without a reserve is left in peace")
+  func repeatedOnce() throws {
+    retain(batches: 3)
+    try host.perform()
+    host.ask { log, effects in log.mend(into: &effects) }
+    try host.perform(100)
+    #expect(host.failures.count == 3 && host.queue.isEmpty && host.log.needsRepair)
+  }
+
   @Test("a manifest lets go only what it does not name itself")
   func onlyUnnamed() throws {
     retain(batches: 5)

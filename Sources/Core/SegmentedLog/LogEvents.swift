@@ -24,7 +24,7 @@ extension SegmentedLog {
     case .removed(let segments):
       let gone = Set(segments)
       unremoved = unremoved.filter { !gone.contains($0) }
-      if unremoved.isEmpty { isRemovalDeferred = false }
+      if unremoved.isEmpty { (isRemovalDeferred, isRetryingRemoval) = (false, false) }
     case .failed(let failure):
       effectFailed(failure, into: &effects)
     }
@@ -39,6 +39,8 @@ extension SegmentedLog {
       return
     }
     isRemovalDeferred = !unremoved.isEmpty
+    let repeatsRemoval = isRemovalDeferred && isRetryingRemoval && state == .open
+    isRetryingRemoval = false
     if let first = segments.first, first.base > writtenEnd.segment.base {
       // Everything written has been deleted, but the manifest does not say so yet. The log restarts at its first
       // remaining segment. That replaces a pending truncation, whose segment is gone.
@@ -59,7 +61,10 @@ extension SegmentedLog {
       to: TruncationPoint(
         place: writtenEnd, newest: newest, offsetIndexBytes: checkpoint.offsetIndexBytes,
         timeIndexBytes: checkpoint.timeIndexBytes))
+    // The retry may have been refused along with a write before it. While producers go on, there always is one, except now.
+    if repeatsRemoval { effects.append(.releaseReserve) }
     appendCuts(into: &effects)
+    if repeatsRemoval { writeCheckpoint(into: &effects) }
   }
 
   /// True if `mend` has something to retry, now or after another failure.

@@ -85,6 +85,7 @@ extension SegmentedLog {
   /// Retries a removal that failed because the disk was full, using the reserved space.
   mutating func retryDeferredRemoval(into effects: inout [LogEffect]) {
     guard isRemovalDeferred, state == .open else { return }
+    isRetryingRemoval = true
     effects.append(.releaseReserve)
     writeCheckpoint(into: &effects)
   }

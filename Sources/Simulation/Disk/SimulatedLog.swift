@@ -209,7 +209,7 @@ final class SimulatedLog {
 
   /// Retries what a full disk has prevented.
   func mend() {
-    guard log.needsRepair, queue.isEmpty, !isWorking else { return }
+    guard log.needsRepair else { return }
     log.mend(into: &effects)
     ask()
   }
