@@ -47,6 +47,12 @@ class SmallDisk:
         make_file_system(kind, image)
         return image
 
+    def fill(self):
+        """Takes every free block. Returns the file that holds them."""
+        filler = self.path / f"filler-{uuid.uuid4()}"
+        subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=4096"], capture_output=True, check=False)
+        return filler
+
     def make_room(self):
         self.ballast.unlink()
 
@@ -157,8 +163,7 @@ def test_a_broker_with_a_full_disk_refuses_writes_and_serves_reads(cluster_on, k
     assert_reads_go_on()
 
     # Fills the disk almost completely: the next start must manage without space.
-    filler = disk.path / "filler"
-    subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=4096"], capture_output=True, check=False)
+    filler = disk.fill()
     cluster.kill("broker")
     cluster.revive("broker")
     until("reads after a start on a full disk", lambda: refusal(assert_reads_go_on) is None)
@@ -185,8 +190,7 @@ def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(clu
     def fill():
         while refusal(lambda: produce_record(cluster, os.urandom(50_000))) is None:
             pass
-        filler = disk.path / f"filler-{uuid.uuid4()}"
-        subprocess.run(["dd", "if=/dev/zero", f"of={filler}", "bs=4096"], capture_output=True, check=False)
+        disk.fill()
 
     def megabytes():
         return size_of(disk.path.glob("**/*.log")) / 1e6
@@ -199,39 +203,69 @@ def test_what_is_not_kept_any_more_leaves_a_disk_without_a_single_free_block(clu
     until("a write after there is room", lambda: refusal(lambda: produce_record(cluster, b"again")) is None)
 
 
-def test_records_can_be_deleted_again_and_again_while_a_producer_keeps_the_disk_full(cluster_on):
-    cluster, disk = cluster_on("broker", 16 << 20)
-    cluster.create_topic("orders", **{"segment.bytes": "500000"})
+@contextlib.contextmanager
+def kept_full(cluster, topic, partitions):
+    """Writes to a topic without waiting for answers, so that a write that is bound to fail is always under way. Yields a
+    function that waits until the disk is full."""
     done, refusals = threading.Event(), []
 
     def keep_writing():
-        """Does not wait for answers, so that a write that is bound to fail is always under way."""
         produce, calls = cluster.broker().Produce, collections.deque()
-        # Small records leave no block free.
-        for size in itertools.cycle((50_000, 50_000, 2000)):
+        # Large records take any space at once, and small ones leave no block free.
+        for number, size in enumerate(itertools.cycle((400_000, 50_000, 2000))):
             if done.wait(0.0005):
                 return
-            request = broker.ProduceRequest(topic="orders", records=[types.Record(value=bytes(size))])
+            records = [types.Record(value=bytes(size))]
+            request = broker.ProduceRequest(topic=topic, partition=number % partitions, records=records)
             calls.append((size, produce.future(request, timeout=10, wait_for_ready=True)))
             if len(calls) > 100:
                 sent, call = calls.popleft()
                 if call.exception() is not None and sent == 2000:
                     refusals.append(sent)
 
+    writer = threading.Thread(target=keep_writing)
+    writer.start()
+    try:
+        yield lambda: until("a full disk", lambda count=len(refusals): len(refusals) > count + 50)
+    finally:
+        done.set()
+        writer.join()
+
+
+@pytest.mark.parametrize(("kind", "topic", "count"), [("tmpfs", "orders", 1), ("xfs", "others", 16)])
+def test_records_can_be_deleted_again_and_again_while_a_producer_keeps_the_disk_full(cluster_on, kind, topic, count):
+    cluster, disk = cluster_on("broker", 32 << 20, kind)
+    cluster.create_topic("orders", **{"segment.bytes": "500000"})
+    cluster.create_topic("others", 16)
+    for _ in range(220):
+        produce_record(cluster, bytes(50_000))
+    reserve = disk.path / "reserve"
+
     def delete(offset):
         wanted = broker.DeleteRecordsPartition(topic="orders", partition=0, before_offset=offset)
         answer = cluster.broker().DeleteRecords(broker.DeleteRecordsRequest(partitions=[wanted]), timeout=30)
         return not answer.partitions[0].HasField("error")
 
-    writer = threading.Thread(target=keep_writing)
-    writer.start()
-    try:
-        for offset in range(20, 140, 20):
-            until("a full disk", lambda count=len(refusals): len(refusals) > count + 10)
+    with kept_full(cluster, topic, count) as wait_until_full:
+        for offset in range(20, 220, 20):
+            wait_until_full()
             until("a deletion", lambda offset=offset: delete(offset), 5)
-    finally:
-        done.set()
-        writer.join()
+            until("the whole reserve", lambda: size_of([reserve]) == 1 << 20, 5)
+
+
+def test_hundreds_of_logs_that_expire_at_once_do_not_use_up_the_reserve_together(cluster_on):
+    cluster, disk = cluster_on("broker", 64 << 20, "xfs")
+    cluster.create_topic("orders", 900)
+    records = [types.Record(value=bytes(20_000))]
+    for partition in range(900):
+        request = broker.ProduceRequest(topic="orders", partition=partition, records=records)
+        cluster.broker().Produce(request, timeout=10, wait_for_ready=True)
+    first_segments = list(disk.path.glob(f"*/{0:020}.log"))
+    before = size_of(first_segments)
+    disk.fill()
+    change = coordinator.TopicAlteration(topic="orders", set_configs={"retention.ms": "1"})
+    cluster.coordinator().AlterTopics(coordinator.AlterTopicsRequest(topics=[change]), timeout=10)
+    until("deleted segments", lambda: size_of(first_segments) < before / 2)
 
 
 def test_a_disk_without_room_for_a_new_log_counts_as_full(cluster_on):
@@ -240,7 +274,7 @@ def test_a_disk_without_room_for_a_new_log_counts_as_full(cluster_on):
     produce_record(cluster, b"before")
     # Until the group coordinator has taken its shards, their logs would notice.
     time.sleep(3)
-    subprocess.run(["dd", "if=/dev/zero", f"of={disk.path}/filler", "bs=4096"], capture_output=True, check=False)
+    disk.fill()
     cluster.create_topic("more", 50)
     request = broker.DescribeLogsRequest()
     until("the report", lambda: cluster.broker().DescribeLogs(request).folders[0].error.reason == "DISK_FULL", 10)
@@ -302,7 +336,7 @@ def test_a_full_disk_that_all_nodes_share_can_be_freed(scratch, words):
             cluster.create_topic("orders")
             for _ in range(30):
                 produce_record(cluster, bytes(500_000))
-            subprocess.run(["dd", "if=/dev/zero", f"of={disk.path}/filler", "bs=4096"], capture_output=True, check=False)
+            disk.fill()
             changes = (coordinator.DrainBrokerRequest(broker_id=1, cancel=number % 2 == 1) for number in range(10_000))
             assert_full(until("a full metadata log", lambda: refusal(lambda: cluster.coordinator().DrainBroker(next(changes)))))
             done = cluster.run("topics", *words)

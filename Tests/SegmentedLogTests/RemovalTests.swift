@@ -82,7 +82,7 @@ struct RemovalTests {
     #expect(host.failures.count == 2 && host.queue.first?.effect == .releaseReserve)
     host.disk.bytesMax = .max
     try host.perform()
-    #expect(filesCount == 2 && !host.log.needsRepair)
+    #expect(host.disk.fileNames().min()?.hasPrefix("\(SegmentID(Offset(4)))") == true && !host.log.needsRepair)
   }
 
   @Test("it is repeated only once, so that a disk without a reserve is left in peace")
@@ -92,6 +92,21 @@ struct RemovalTests {
     host.ask { log, effects in log.mend(into: &effects) }
     try host.perform(100)
     #expect(host.failures.count == 3 && host.queue.isEmpty && host.log.needsRepair)
+  }
+
+  @Test("retries do not pile up behind a slow disk", arguments: [3, 0])
+  func oneRetryAtATime(batches: Int) throws {
+    retain(batches: batches)
+    try host.perform()
+    host.ask { log, effects in log.mend(into: &effects) }
+    let count = host.queue.count
+    host.ask { log, effects in log.mend(into: &effects) }
+    #expect(count > 0 && host.queue.count == count)
+    try host.perform()
+    host.disk.bytesMax = .max
+    host.ask { log, effects in log.mend(into: &effects) }
+    try host.perform()
+    #expect(filesCount == host.log.segmentsCount && !host.log.needsRepair)
   }
 
   @Test("a manifest lets go only what it does not name itself")

@@ -20,11 +20,11 @@ extension SegmentedLog {
       if checkpoint.end.offset >= writtenEnd.offset { writtenEnd = checkpoint.end }
       if checkpoint.end.offset >= syncedEnd.offset { syncedEnd = checkpoint.end }
       pendingTruncation = nil
-      if case .stalled = state { state = .open }
+      if case .stalled = state { (state, isMending) = (.open, isRemovalDeferred) }
     case .removed(let segments):
       let gone = Set(segments)
       unremoved = unremoved.filter { !gone.contains($0) }
-      if unremoved.isEmpty { (isRemovalDeferred, isRetryingRemoval) = (false, false) }
+      if unremoved.isEmpty { (isRemovalDeferred, isMending) = (false, false) }
     case .failed(let failure):
       effectFailed(failure, into: &effects)
     }
@@ -39,8 +39,8 @@ extension SegmentedLog {
       return
     }
     isRemovalDeferred = !unremoved.isEmpty
-    let repeatsRemoval = isRemovalDeferred && isRetryingRemoval && state == .open
-    isRetryingRemoval = false
+    let repeatsRemoval = isMending && isRemovalDeferred && state == .open
+    isMending = false
     if let first = segments.first, first.base > writtenEnd.segment.base {
       // Everything written has been deleted, but the manifest does not say so yet. The log restarts at its first
       // remaining segment. That replaces a pending truncation, whose segment is gone.
@@ -61,7 +61,7 @@ extension SegmentedLog {
       to: TruncationPoint(
         place: writtenEnd, newest: newest, offsetIndexBytes: checkpoint.offsetIndexBytes,
         timeIndexBytes: checkpoint.timeIndexBytes))
-    // The retry may have been refused along with a write before it. While producers go on, there always is one, except now.
+    // The retry may have been refused along with a write before it. Only now is it certain that none precedes it.
     if repeatsRemoval { effects.append(.releaseReserve) }
     appendCuts(into: &effects)
     if repeatsRemoval { writeCheckpoint(into: &effects) }
@@ -70,13 +70,20 @@ extension SegmentedLog {
   /// True if `mend` has something to retry, now or after another failure.
   public var needsRepair: Bool { if case .stalled = state { true } else { isRemovalDeferred } }
 
-  /// Retries what a full disk prevented: recording a truncation, and removing old segments.
+  /// Retries what a full disk prevented, using the reserved space: recording a truncation, and removing old segments.
+  /// Does nothing while the last retry is under way.
   public mutating func mend(into effects: inout [LogEffect]) {
-    retryDeferredRemoval(into: &effects)
-    guard case .stalled = state, let pendingTruncation else { return }
-    // Even if the truncation frees nothing: until it is recorded, the log cannot delete anything.
-    effects.append(.releaseReserve)
-    writeCut(pendingTruncation, into: &effects)
+    guard !isMending else { return }
+    if case .stalled = state, let pendingTruncation {
+      // Even if the truncation frees nothing: until it is recorded, the log cannot delete anything.
+      effects.append(.releaseReserve)
+      writeCut(pendingTruncation, into: &effects)
+      isMending = true
+    } else if state == .open, isRemovalDeferred {
+      effects.append(.releaseReserve)
+      writeCheckpoint(into: &effects)
+      isMending = true
+    }
   }
 
   /// Records the log's new end in the manifest, and only then truncates the files.

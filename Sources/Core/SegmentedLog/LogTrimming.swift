@@ -82,14 +82,6 @@ extension SegmentedLog {
     effects.append(.removeSegments(removed))
   }
 
-  /// Retries a removal that failed because the disk was full, using the reserved space.
-  mutating func retryDeferredRemoval(into effects: inout [LogEffect]) {
-    guard isRemovalDeferred, state == .open else { return }
-    isRetryingRemoval = true
-    effects.append(.releaseReserve)
-    writeCheckpoint(into: &effects)
-  }
-
   /// Truncates the log at `point`, to remove a follower's tail that its leader does not have.
   ///
   /// The manifest is replaced first. After a power failure, recovery finds either the complete old tail or the new end,

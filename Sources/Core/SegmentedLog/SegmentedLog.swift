@@ -93,8 +93,8 @@ public struct SegmentedLog: Sendable {
   var mayHaveStaleTail = false
   /// True if a full disk prevented the manifest from dropping `unremoved`. They are removed after the next one.
   var isRemovalDeferred = false
-  /// True from a retry of that removal until its outcome.
-  var isRetryingRemoval = false
+  /// True from `mend` until the outcome of its effects.
+  var isMending = false
   /// True from `shedIndexEntries` until `effectsEnded`, as no event reports when the entries are written.
   public private(set) var isSheddingEntries = false
   var epochFile: EpochFile.State

@@ -411,6 +411,7 @@ public final class PartitionLog {
         handover.sizeInBytes += bytes.count
         backlog.add(bytes.count)
       }
+      if case .releaseReserve = effect { handover.releasesReserve = true }
       if case .write = effect {
         handover.operations.append(DiskOperation(effect: effect, generation: log.generation, head: head, body: body))
       } else {

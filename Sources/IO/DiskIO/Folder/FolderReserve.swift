@@ -4,10 +4,16 @@ internal import Synchronization
 /// Disk space that a folder keeps in reserve. Deleting anything takes a new manifest, and a full disk has no room for
 /// one.
 final class FolderReserve: Sendable {
+  /// How many logs may use the space at once. Hundreds would use it up together before the first had freed anything.
+  static let borrowersMax = 16
   private static let byteCount = 1 << 20
   private static let blockBytes = 4 << 10
+  /// The folder's writing threads share it while they work. One that is going to `lend` holds it alone, or the records of the
+  /// others would take the space.
+  let writing = ReadWriteLock()
   private let file: String
   private let kept = Atomic<Bool>(false)
+  private let isLent = Atomic<Bool>(false)
   /// Held while the file is created or removed.
   private let change = Mutex<Void>(())
 
@@ -19,8 +25,18 @@ final class FolderReserve: Sendable {
   /// Reserves the space, if the disk has it.
   func keep() { change.withLock { _ in reserve(atLeast: Self.byteCount) } }
 
-  /// Reserves as much as is left of the space. A part is enough for most manifests.
-  func keepRest() { change.withLock { _ in reserve(atLeast: Self.blockBytes) } }
+  /// Frees the space until `reclaim`.
+  func lend() {
+    give()
+    isLent.store(true, ordering: .relaxed)
+  }
+
+  /// Reserves as much as is left of the space, if it was lent. A part is enough for most manifests.
+  func reclaim() {
+    guard isLent.load(ordering: .relaxed) else { return }
+    isLent.store(false, ordering: .relaxed)
+    change.withLock { _ in reserve(atLeast: Self.blockBytes) }
+  }
 
   private func reserve(atLeast least: Int) {
     let descriptor = open(file, O_CREAT | O_WRONLY | O_CLOEXEC, 0o640)

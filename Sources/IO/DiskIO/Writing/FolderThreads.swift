@@ -58,7 +58,7 @@ final class FolderThreads: Sendable {
     /// Tells a log the outcomes of its handover, which can then be used again.
     func finish(_ handover: Handover) {
       backlog.add(-handover.sizeInBytes)
-      handover.sizeInBytes = 0
+      (handover.sizeInBytes, handover.releasesReserve) = (0, false)
       handover.operations.removeAll(keepingCapacity: true)
       handover.writer = nil
       handover.log.take()?.finished(handover.outcomes)
@@ -100,7 +100,8 @@ final class FolderThreads: Sendable {
     ]
   }
 
-  /// The writing thread: commits all that has collected as one group, unless there are too few descriptors for that.
+  /// The writing thread: commits all that has collected as one group, unless the descriptors or the reserve do not
+  /// suffice for that.
   private static func write(
     _ queue: WorkQueue<Handover>, by commit: GroupCommit, progress: WriterProgress,
     closingOn lookUps: WorkQueue<@Sendable () -> Void>
@@ -108,11 +109,13 @@ final class FolderThreads: Sendable {
     var (waiting, group) = ([Handover](), [Handover]())
     while queue.takeAll(into: &waiting) {
       var rest = waiting[...]
-      while let logsMax = rest.first?.writer.files.groupMax {
-        group += rest.prefix(ofLogs: logsMax)
+      while let files = rest.first?.writer.files {
+        let logsMax = rest.contains(where: \.releasesReserve) ? FolderReserve.borrowersMax : .max
+        group += rest.prefix(ofLogs: min(logsMax, files.groupMax))
         rest = rest.dropFirst(group.count)
         progress.began(ObjectIdentifier(commit))
-        let (removed, haveAllFailed) = commit.commit(group)
+        let isExclusive = group.contains(where: \.releasesReserve)
+        let (removed, haveAllFailed) = files.reserve.writing.withLock(isExclusive: isExclusive) { commit.commit(group) }
         progress.ended(ObjectIdentifier(commit))
         group.empty()
         if !removed.isEmpty { lookUps.append([{ withExtendedLifetime(removed) {} }]) }

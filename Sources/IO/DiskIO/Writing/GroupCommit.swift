@@ -60,7 +60,7 @@ final class GroupCommit {
       writer.perform(handover.operations)
     }
     sync.passAllStops(of: writers)
-    for writer in writers { writer.restoreReserve() }
+    writers.first?.files.reserve.reclaim()
     if writers.count > 1 { for writer in writers { writer.beginReadOfLastBlock() } }
   }
 

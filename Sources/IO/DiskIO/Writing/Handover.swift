@@ -12,6 +12,8 @@ final class Handover: @unchecked Sendable {
   var operations: [DiskOperation] = []
   /// The size of the batches in `operations`.
   var sizeInBytes = 0
+  /// True if one of the operations releases the folder's reserve.
+  var releasesReserve = false
   /// True if the log wants to know of its writes before they are synced.
   var reportsWrites = false
   /// True if large writes may bypass the page cache.

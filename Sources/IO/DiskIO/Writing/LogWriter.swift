@@ -87,7 +87,6 @@ final class LogWriter: @unchecked Sendable {
   /// About how many bytes a journal has made durable since the log's own file was last written back.
   private var journaledBytes = 0
   private static let journaledBytesMax = 128 << 10
-  private var owesReserve = false
   private var link = LinkWatch()
   /// False until the first write. A log gets a new writer after it has been idle.
   private var hasWritten = false
@@ -311,9 +310,6 @@ final class LogWriter: @unchecked Sendable {
     goOn()
   }
 
-  /// Restores the folder's reserve if this log released it, before writes use up its space.
-  func restoreReserve() { if exchange(&owesReserve, with: false), !files.reserve.isKept { files.reserve.keepRest() } }
-
   /// Starts reading the block that the collected writes continue, if it may have left the page cache. The write would
   /// wait for it, and so would those of the other logs, one after another.
   func beginReadOfLastBlock() {
@@ -325,6 +321,8 @@ final class LogWriter: @unchecked Sendable {
   func finishWrites() {
     guard let run = run.take() else { return }
     (hasWritten, isSyncBegun) = (true, false)
+    // Records never get the reserve's space.
+    files.reserve.reclaim()
     var written = 0
     let unsyncedBefore = unsynced
     do throws(LogFailure) {
@@ -477,9 +475,7 @@ final class LogWriter: @unchecked Sendable {
     case .truncate(let file, let size):
       if case .records(let segment) = file { try forget(segment) }
       stopBefore(.cut(file, try truncate(file, size)), operation.generation)
-    case .releaseReserve:
-      files.reserve.give()
-      owesReserve = true
+    case .releaseReserve: files.reserve.lend()
     case .removeSegments(let segments):
       for segment in segments { try forget(segment) }
       try remove(segments)
