@@ -152,9 +152,7 @@ final class CleaningChecker {
     let era = world.eras[place, epoch]
     guard let past = pasts[era] else { return }
     let start = storage.log.logStartOffset
-    // What earlier eras have deleted of the log that this one began with may stay deleted.
-    let startMax = era.withEarlier.dropFirst().compactMap { pasts[$0]?.startMax }
-      .reduce(past.startMax) { max($0, min($1, past.inheritedEnd)) }
+    let startMax = startMax(of: era, past)
     if start > startMax {
       world.violate(
         "AckedIsDurable", place,
@@ -172,15 +170,24 @@ final class CleaningChecker {
     check(era, view, start..<max(start, end), isStrict: true, "broker \(broker)")
   }
 
+  /// The offset before which records may be gone. What earlier eras have deleted of the log that this one began with may
+  /// stay deleted.
+  private func startMax(of era: Era, _ past: Past) -> Offset {
+    era.withEarlier.dropFirst().compactMap { pasts[$0]?.startMax }
+      .reduce(past.startMax) { max($0, min($1, past.inheritedEnd)) }
+  }
+
   /// Checks what a consumer has learnt about each key by reading all of `range`. `isStrict` means that it read a single
   /// log that did not change meanwhile; otherwise it may have missed a tombstone that was removed.
   func check(_ era: Era, _ view: KeyedView, _ range: Range<Offset>, isStrict: Bool, _ who: String) {
     guard let past = pasts[era], past.configuration.cleanupPolicy.compacts else { return }
-    let place = era.place
+    let (place, startMax) = (era.place, startMax(of: era, past))
     for (key, last) in past.lastWords(in: range).sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
       guard !past.missing.contains(last.offset) else { continue }
       let found = view.lasts[key]
-      if last.value != nil, found != last.offset {
+      // Compaction drops what lies before the log's start. If that deletion was never confirmed, a copy may start earlier.
+      let mayBeGone = found == nil && last.offset < startMax
+      if last.value != nil, found != last.offset, !mayBeGone {
         return world.violate(
           "LastValueStays", place,
           "\(who) found key \(key) of \(place) at \(text(found)), not at \(last.offset), where it was written last")
