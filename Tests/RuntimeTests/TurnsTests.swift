@@ -20,6 +20,23 @@ struct TurnsTests {
     #expect(begun == [0, 1, 2, 3])
   }
 
+  @Test("a job that has ended holds no memory while others still wait")
+  func release() {
+    final class Request {}
+    let turns = Turns(atOnce: 1)
+    var ends: [() -> Void] = []
+    weak var second: Request?
+    for number in 0..<10 {
+      let request = Request()
+      if number == 1 { second = request }
+      turns.add { done in withExtendedLifetime(request) { ends.append(done) } }
+    }
+    #expect(second != nil)
+    ends[0]()
+    ends[1]()
+    #expect(second == nil)
+  }
+
   @Test("a long row of jobs that end at once does not overflow the stack")
   func longRow() {
     let turns = Turns(atOnce: 1)

@@ -1,3 +1,4 @@
+internal import Model
 internal import Synchronization
 
 /// A queue of received batches, filled by the loop and emptied by the one task that reads.

@@ -1,9 +1,11 @@
+internal import Model
+
 /// Starts jobs in the order in which they were added, only a few at a time. Belongs to one loop.
 public final class Turns {
   /// A job. It calls `done` once, at once or later.
   public typealias Job = (_ done: @escaping () -> Void) -> Void
 
-  private var waiting: ArraySlice<Job> = []
+  private var waiting = Queue<Job>()
   private var freeCount: Int
   private var isStarting = false
 
@@ -33,8 +35,8 @@ public final class Turns {
     isStarting = true
     defer { isStarting = false }
     while freeCount > 0, let job = waiting.popFirst() {
-      // A slice keeps what it has been cut from.
-      if waiting.startIndex > waiting.count { waiting = ArraySlice(Array(waiting)) }
+      // Gives back the room that a burst has taken.
+      if waiting.isEmpty { waiting = Queue() }
       freeCount -= 1
       job { [self] in
         freeCount += 1

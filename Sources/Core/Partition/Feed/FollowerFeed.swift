@@ -26,7 +26,7 @@ public struct FollowerFeed: Sendable {
     public init() {}
   }
 
-  private enum Queue: Hashable {
+  private enum QueueKind: Hashable {
     case live, catchUp
   }
 
@@ -44,7 +44,7 @@ public struct FollowerFeed: Sendable {
     var grownBy: Int64 = 0
     /// Bytes reserved for the current read.
     var reading: Int?
-    var queue: Queue?
+    var queue: QueueKind?
     var awaitsTelling = false
     var sentAt: Instant
 
@@ -72,8 +72,8 @@ public struct FollowerFeed: Sendable {
 
   private let limits: Limits
   private var entries = PartitionMap<Entry>()
-  private var live = TurnQueue()
-  private var catchUp = TurnQueue()
+  private var live = Queue<TopicPartition>()
+  private var catchUp = Queue<TopicPartition>()
   /// Partitions with news to send, oldest first.
   private var untold: [TopicPartition] = []
   /// When the next round of news is due; nil if there is none to send.
@@ -235,7 +235,7 @@ public struct FollowerFeed: Sendable {
 
   /// Requests a read of the partition's batches and returns the number of bytes reserved for it.
   @discardableResult
-  private mutating func read(_ place: TopicPartition, _ queue: Queue, into effects: inout [FeedEffect]) -> Int {
+  private mutating func read(_ place: TopicPartition, _ queue: QueueKind, into effects: inout [FeedEffect]) -> Int {
     // Skips a partition that has changed queues or been dropped.
     guard var entry = entries[place], entry.queue == queue else { return 0 }
     defer { entries[place] = entry }

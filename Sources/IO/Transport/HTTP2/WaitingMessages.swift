@@ -1,12 +1,12 @@
 import Bytes
+import Model
 
 /// Received messages that the stream's handler does not take yet. Their memory counts towards the budget.
 struct WaitingMessages {
-  private var messages: [(message: ByteSlice, isCompressed: Bool)] = []
-  private var first = 0
+  private var messages = Queue<(message: ByteSlice, isCompressed: Bool)>()
   private var cost = 0
 
-  var isEmpty: Bool { first == messages.count }
+  var isEmpty: Bool { messages.isEmpty }
 
   mutating func append(_ message: ByteSlice, isCompressed: Bool) {
     messages.append((message, isCompressed))
@@ -14,24 +14,14 @@ struct WaitingMessages {
   }
 
   mutating func popFirst() -> (message: ByteSlice, isCompressed: Bool)? {
-    guard !isEmpty else { return nil }
-    let next = messages[first]
-    messages[first].message = .empty
-    first += 1
+    guard let next = messages.popFirst() else { return nil }
     charge(-Self.cost(of: next.message))
-    // Moving the others each time would take quadratic time.
-    if first * 2 >= messages.count {
-      messages.removeFirst(first)
-      first = 0
-    }
     return next
   }
 
   mutating func removeAll() {
-    guard messages.capacity > 0 else { return }
-    messages = []
-    first = 0
-    charge(-cost)
+    messages = Queue()
+    if cost > 0 { charge(-cost) }
   }
 
   private mutating func charge(_ bytes: Int) {
