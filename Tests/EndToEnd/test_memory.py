@@ -153,3 +153,20 @@ def test_plain_records_that_wait_to_be_compressed_slow_their_writers_down(tmp_pa
         pid = cluster.pid("broker-1")
         # If they counted in no budget, they would all be in memory at once.
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
+
+
+@pytest.mark.parametrize(("streams", "requests", "size"), [(100, 3, 1000), (14, 20, 1000), (50, 3, 20)])
+def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path, streams, requests, size):
+    message = request("written", 10**6 // size, size)
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
+        cluster.create_topic("written", **{"compression.type": "gzip"})
+
+        def write(_):
+            with cluster.connect() as channel:
+                client = type(cluster.broker())(channel)
+                return sum(map(is_written, client.ProduceStream(iter([message] * requests), timeout=120)))
+
+        with ThreadPoolExecutor(streams) as threads:
+            assert list(threads.map(write, range(streams))) == [requests] * streams
+        pid = cluster.pid("broker-1")
+        assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6

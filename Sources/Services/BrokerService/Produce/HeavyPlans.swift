@@ -1,15 +1,32 @@
+internal import Bytes
+internal import Messages
 internal import Model
 internal import RecordBatch
 internal import Runtime
+internal import Transport
 
 /// Plans a lane's costly produce requests off its loop, a few at a time. Belongs to the loop.
 ///
 /// A few kilobytes can take a tenth of a second to decompress, and stay 64 MiB if the topic stores them uncompressed.
-/// So abandoned requests are skipped, and the total growth of requests is limited.
+/// So abandoned requests are skipped, and the total growth of requests is limited. Requests arrive far faster than
+/// they are compressed, so their callers are slowed down as soon as there is enough to do.
 final class HeavyPlans {
   typealias Plan = Result<[PartitionWrite], Refusal>
 
+  /// The memory that a request holds until it has been planned.
+  struct Load {
+    /// Unlike batches, plain records have been copied out of the message that the receive budget has counted.
+    fileprivate let copiedBytes: Int
+    fileprivate let bytes: Int
+  }
+
   private static let grownBytesMax = 128 << 20
+  /// From this backlog on, the connections that add to it are paused.
+  private static let backlogBytesMax = 8 << 20
+  /// Enough connections get this far with one request each. Then all large requests are paused.
+  private static let crowdBytesMax = 32 << 20
+  /// A plain record's place in its request, and the headers of its key's and its value's arrays.
+  private static let bytesPerRecord = MemoryLayout<NewswireV1.Record>.stride + 64
 
   private let loop: EventLoop
   private let turns = Turns(atOnce: 4)
@@ -17,8 +34,32 @@ final class HeavyPlans {
   private let slowTurns = Turns(atOnce: 1)
   /// The bytes by which unanswered requests have grown since they were received.
   var grownBytes = 0
+  /// The memory of the requests that wait to be planned: here, or in a stream behind one that is here.
+  private var backlogBytes = 0
 
   init(on loop: EventLoop) { self.loop = loop }
+
+  /// Counts `request` as waiting to be planned, until it is `release`d.
+  func hold(_ request: NewswireV1.ProduceRequest) -> Load {
+    let copiedBytes = request.records.sizeMax + request.records.count * Self.bytesPerRecord
+    let load = Load(copiedBytes: copiedBytes, bytes: copiedBytes + request.batches.count)
+    CallContext.countAsReceived(copiedBytes)
+    backlogBytes += load.bytes
+    return load
+  }
+
+  func release(_ load: Load) {
+    CallContext.countAsReceived(-load.copiedBytes)
+    backlogBytes -= load.bytes
+  }
+
+  /// Pauses the caller of a request that has to wait, for as long as the backlog is full.
+  func slowDown(_ context: CallContext) {
+    guard backlogBytes >= Self.backlogBytesMax else { return }
+    context.pauseConnection { [self] in backlogBytes >= Self.backlogBytesMax }
+    guard backlogBytes >= Self.crowdBytesMax else { return }
+    context.pauseLargeRequests { [self] in backlogBytes >= Self.crowdBytesMax }
+  }
 
   /// Runs `work` in its turn. `completion` gets a refusal instead if the request is no longer wanted, or if it may grow
   /// (`repacksTo`) and there is no room.

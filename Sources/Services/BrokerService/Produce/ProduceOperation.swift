@@ -137,8 +137,9 @@ final class ProduceOperation {
       waitingNumber = lane.await(self)
       try plan(request, topic)
       // It keeps its memory for as long as followers or another leader take, or until it has been planned.
-      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none || writes.isEmpty {
-        context?.pauseWhileMemoryIsShort { [self] in isAwaited }
+      if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none || writes.isEmpty, let context {
+        if writes.isEmpty { lane.heavyPlans.slowDown(context) }
+        context.pauseWhileMemoryIsShort { [self] in isAwaited }
       }
     } catch {
       finish(.failure(error))
@@ -178,9 +179,7 @@ final class ProduceOperation {
     isRepacking: Bool
   ) {
     let receivedBytes = request.batches.count
-    // Unlike batches, plain records have been copied out of the message that was counted.
-    let copiedBytes = request.records.sizeMax
-    CallContext.countAsReceived(copiedBytes)
+    let load = lane.heavyPlans.hold(request)
     lane.heavyPlans.add(repacksTo: isRepacking ? topic.configuration.codec : nil, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
@@ -188,7 +187,7 @@ final class ProduceOperation {
         return writes
       }
     } completion: { plan in
-      CallContext.countAsReceived(-copiedBytes)
+      self.lane.heavyPlans.release(load)
       guard !self.isAnswered else { return }
       switch plan {
       case .success(let writes):

@@ -20,7 +20,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
   /// What has not been begun.
   private enum Write {
-    case request(NewswireV1.ProduceRequest)
+    case request(NewswireV1.ProduceRequest, HeavyPlans.Load)
     case batch(StreamBatch)
   }
 
@@ -115,11 +115,13 @@ final class ProduceStream: StreamHandler, DeferredWork {
     let bytes = request.recordBytes
     bytesInFlight += bytes
     if !open.isEmpty { open.removeAll(keepingCapacity: true) }
-    waiting.append((.request(request), nextNumber))
+    waiting.append((.request(request, lane.heavyPlans.hold(request)), nextNumber))
     slots.append(.inFlight(bytes))
     beginNext()
     // Flow control would let a whole window more arrive, and a message without room ends the stream.
-    if bytes >= WriteThrottle.writeBytesMin { context.pauseWhileMemoryIsShort { [self] in !waiting.isEmpty } }
+    guard bytes >= WriteThrottle.writeBytesMin, !waiting.isEmpty else { return }
+    lane.heavyPlans.slowDown(context)
+    context.pauseWhileMemoryIsShort { [self] in !waiting.isEmpty }
   }
 
   /// Adds the request's records to a batch. Returns false if the request is not fit for that.
@@ -157,7 +159,9 @@ final class ProduceStream: StreamHandler, DeferredWork {
 
   private func request(for write: Write) -> NewswireV1.ProduceRequest {
     switch write {
-    case .request(let request): return request
+    case .request(let request, let load):
+      lane.heavyPlans.release(load)
+      return request
     case .batch(let batch):
       if open[batch.place] === batch { open[batch.place] = nil }
       return batch.request(in: lane.produceSpares.batchMemory)
@@ -234,6 +238,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
     ended.set()
     // Batches for this broker that only wait for the end of the tick are written, as larger requests have been.
     beginNext()
+    for case (.request(_, let load), _) in waiting { lane.heavyPlans.release(load) }
     (waiting, open, slots) = ([], [:], [])
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
   }
