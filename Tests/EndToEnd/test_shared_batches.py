@@ -202,6 +202,8 @@ def test_each_request_of_a_stream_is_answered_and_counted_if_its_batch_is_refuse
 
 def test_what_a_stream_has_sent_is_written_although_it_is_cancelled_at_once(cluster, name):
     cluster.create_topic(name, on=[1])
+    # Waits for the log. A cancelled stream does not, and a busy disk takes a while to make it.
+    assert not by_place(cluster, name)
     message = broker.ProduceRequest(topic=name, records=[record(b"last words")], acks=broker.ACKS_NONE).SerializeToString()
     begin = PREFACE + frame(4) + frame(1, 4, 1, HEADERS_OF_STREAM)
     cancel = frame(3, 0, 1, (8).to_bytes(4, "big"))

@@ -29,7 +29,8 @@ def write_slowly(peer, delay, is_over):
 def test_a_fast_writer_does_not_queue_behind_slow_ones(tmp_path):
     request = broker.ProduceRequest(topic="written", records=[types.Record(value=bytes(100_000))])
     with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster, contextlib.ExitStack() as stack:
-        cluster.create_topic("written")
+        # On a busy disk, the syncs alone could take all the time.
+        cluster.create_topic("written", flush="os")
         peers = []
         for _ in range(160):
             peers.append(stack.enter_context(Peer(cluster)))
