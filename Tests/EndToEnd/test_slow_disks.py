@@ -12,7 +12,7 @@ from Harness import kafka, nghttp
 from Harness.admin import active, partitions
 from Harness.cluster import Cluster, until
 from Harness.records import is_written
-from Harness.stubs import broker, coordinator
+from Harness.stubs import broker, coordinator, types
 from Torture.ailing import AilingDisk
 
 MEGABYTE = kafka.encode([kafka.Record(os.urandom(1000))] * 1000)
@@ -55,6 +55,23 @@ def test_more_connections_than_the_disk_has_room_for_wait_and_leave_room_for_sma
             time.sleep(STALL_SECONDS - 1)
             assert is_written(cluster.broker().Produce(small, timeout=30))
             assert sum(map(is_written, crowd.result()[1])) == 8 * 64
+
+
+def test_large_requests_with_little_for_each_partition_are_slowed_down_too(tmp_path):
+    disk = AilingDisk(tmp_path / "broker-1")
+    records = [types.Record(key=os.urandom(8), value=bytes(90)) for _ in range(4000)]
+    request = broker.ProduceRequest(topic="written", records=records)
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=disk.environment) as cluster:
+
+        def write(_):
+            with cluster.connect() as channel:
+                return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(iter([request] * 8), timeout=120)))
+
+        cluster.create_topic("written", 1000)
+        assert is_written(cluster.broker().Produce(request, timeout=60))
+        disk.stall(STALL_SECONDS)
+        with ThreadPoolExecutor(20) as threads:
+            assert list(threads.map(write, range(20))) == [8] * 20
 
 
 def test_a_broker_holds_what_the_leader_has_no_room_for_yet(tmp_path):

@@ -12,6 +12,8 @@ struct BatchesToAppend: Sendable {
   let leaderEpoch: LeaderEpoch?
   /// The writer epoch of a group shard's owner.
   var writerEpoch: Int64?
+  /// True if the request is for so many partitions that it is large for a disk, however little each of them gets.
+  var isScattered = false
 
   /// The producer stamp of the first batch; nil if the producer does not number its records.
   var numberedBy: ProducerStamp? {

@@ -1,5 +1,6 @@
 internal import Bytes
 internal import ClusterMetadata
+internal import DiskIO
 internal import Messages
 internal import Model
 internal import Node
@@ -50,6 +51,8 @@ final class ProduceOperation {
 
   /// The maximum time a produce request may wait.
   static let timeoutMax = Duration.seconds(30)
+  /// Roughly what a part takes besides its batches, until it is answered.
+  private static let bytesPerPart = 2 << 10
 
   private let lane: BrokerLane
   private let loop: EventLoop
@@ -68,8 +71,10 @@ final class ProduceOperation {
   private var writes: [PartitionWrite] = []
   /// What recompressing has added to the request's size, as counted by the lane.
   private var grownBytes = 0
-  /// The size of the batches built from plain records, counted against the receive budget.
+  /// The memory of the batches built from plain records, counted against the receive budget.
   private var packedBytes = 0
+  /// The disks that the caller has been paused for. Thousands of parts may report the same one.
+  private var pausedFor: [DiskBacklog] = []
   private var unanswered = 0
   /// The parts that have been answered. Only kept if there are several.
   private var answeredParts: Set<Int> = []
@@ -300,7 +305,7 @@ final class ProduceOperation {
   private func beginWrites(_ topic: ResolvedTopic, arePacked: Bool) {
     if let refusal = checkProducers() { return finish(.failure(refusal)) }
     if arePacked {
-      packedBytes = writes.reduce(0) { $0 + $1.sizeInBytes }
+      packedBytes = writes.reduce((writes.count - 1) * Self.bytesPerPart) { $0 + $1.sizeInBytes }
       CallContext.countAsReceived(packedBytes)
     }
     unanswered = writes.count
@@ -338,7 +343,8 @@ final class ProduceOperation {
   private func append(_ index: Int, _ topic: ResolvedTopic) {
     let write = BatchesToAppend(
       batches: writes[index].batches, headers: writes[index].headers, acks: acks,
-      leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
+      leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch,
+      isScattered: writes.count >= WriteThrottle.scatteredCountMin)
     let place = topic.place(writes[index].partition)
     // If another broker leads, this only trails its convoy, which a failed replica's own refusal would never end.
     let refusal =
@@ -495,13 +501,17 @@ final class ProduceOperation {
     tellDispatched(caller)
     (window, topic) = (nil, nil)
     if !answeredParts.isEmpty { answeredParts = [] }
+    if !pausedFor.isEmpty { pausedFor = [] }
   }
 }
 
 extension ProduceOperation: AppendCaller, AwaitedProduce {
   func slowDown(to pace: WriteThrottle) {
     guard isAwaited, let context else { return }
-    context.pauseConnection { pace.mustWait }
+    if !pausedFor.contains(where: { $0 === pace.backlog }) {
+      pausedFor.append(pace.backlog)
+      context.pauseConnection { pace.mustWait }
+    }
     if pace.isNearlyFull { context.pauseLargeRequests { pace.isNearlyFull } }
   }
 }

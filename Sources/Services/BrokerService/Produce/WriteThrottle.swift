@@ -9,8 +9,10 @@ struct WriteThrottle: Sendable {
   private static let backlogBytesMin = 4 << 20
   /// Smaller writes do not cause a disk's backlog, and their callers care about every millisecond.
   static let writeBytesMin = 4 << 10
+  /// A request for this many partitions adds that much to a backlog in any case (`PartitionLog.waitingBytes(of:)`).
+  static let scatteredCountMin = 4
 
-  private let backlog: DiskBacklog
+  let backlog: DiskBacklog
   private let bytesMax: Int
   private let health: DiskHealth
   private let folder: UUID128
@@ -25,7 +27,7 @@ struct WriteThrottle: Sendable {
   /// Nil if the caller of `write` need not be considered.
   init?(for write: borrowing BatchesToAppend, to partition: LocalPartition) {
     guard partition.log.waitingBytes >= Self.backlogBytesMin,
-      write.batches.reduce(0, { $0 + $1.count }) >= Self.writeBytesMin
+      write.isScattered || write.batches.reduce(0, { $0 + $1.count }) >= Self.writeBytesMin
     else { return nil }
     self.init(of: partition)
   }
