@@ -12,7 +12,7 @@ import pytest
 from Harness import kafka, nghttp
 from Harness.admin import active
 from Harness.cluster import Cluster, hanging, peak_bytes, programs, resident_bytes, status_bytes, until
-from Harness.records import is_written
+from Harness.records import is_written, stream_alone
 from Harness.stubs import broker, types
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
@@ -160,13 +160,8 @@ def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path
     message = request("written", 10**6 // size, size)
     with Cluster(tmp_path, "--brokers", "1", "--no-restart") as cluster:
         cluster.create_topic("written", **{"compression.type": "gzip"})
-
-        def write(_):
-            with cluster.connect() as channel:
-                client = type(cluster.broker())(channel)
-                return sum(map(is_written, client.ProduceStream(iter([message] * requests), timeout=120)))
-
         with ThreadPoolExecutor(streams) as threads:
-            assert list(threads.map(write, range(streams))) == [requests] * streams
+            written = threads.map(lambda _: stream_alone(cluster, [message] * requests), range(streams))
+            assert list(written) == [requests] * streams
         pid = cluster.pid("broker-1")
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6

@@ -11,7 +11,7 @@ import pytest
 from Harness import kafka, nghttp
 from Harness.admin import active, partitions
 from Harness.cluster import Cluster, until
-from Harness.records import is_written
+from Harness.records import is_written, stream_alone
 from Harness.stubs import broker, coordinator, types
 from Torture.ailing import AilingDisk
 
@@ -31,15 +31,11 @@ def test_writers_that_are_faster_than_the_disk_are_slowed_down_and_not_refused(t
                     disk.stall(STALL_SECONDS)
                 yield broker.ProduceRequest(topic="written", partition=number % 6, batches=MEGABYTE)
 
-        def write(number):
-            with cluster.connect() as channel:
-                return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(requests(number), timeout=120)))
-
         if stalls == "while the logs are created":
             disk.stall(STALL_SECONDS)
         cluster.create_topic("written", 6)
         with ThreadPoolExecutor(8) as threads:
-            assert list(threads.map(write, range(8))) == [100] * 8
+            assert list(threads.map(lambda number: stream_alone(cluster, requests(number)), range(8))) == [100] * 8
 
 
 def test_more_connections_than_the_disk_has_room_for_wait_and_leave_room_for_small_writes(tmp_path):
@@ -62,16 +58,11 @@ def test_large_requests_with_little_for_each_partition_are_slowed_down_too(tmp_p
     records = [types.Record(key=os.urandom(8), value=bytes(90)) for _ in range(4000)]
     request = broker.ProduceRequest(topic="written", records=records)
     with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=disk.environment) as cluster:
-
-        def write(_):
-            with cluster.connect() as channel:
-                return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(iter([request] * 8), timeout=120)))
-
         cluster.create_topic("written", 1000)
         assert is_written(cluster.broker().Produce(request, timeout=60))
         disk.stall(STALL_SECONDS)
         with ThreadPoolExecutor(20) as threads:
-            assert list(threads.map(write, range(20))) == [8] * 20
+            assert list(threads.map(lambda _: stream_alone(cluster, [request] * 8), range(20))) == [8] * 20
 
 
 def test_a_broker_holds_what_the_leader_has_no_room_for_yet(tmp_path):

@@ -14,6 +14,12 @@ def is_written(answer):
     return not answer.HasField("error") and not any(part.HasField("error") for part in answer.partitions)
 
 
+def stream_alone(cluster, requests):
+    """Streams the requests over a connection of their own, and returns how many were written."""
+    with cluster.connect() as channel:
+        return sum(map(is_written, type(cluster.broker())(channel).ProduceStream(iter(requests), timeout=120)))
+
+
 def produce_batches(cluster, topic, batches):
     request = broker.ProduceRequest(topic=topic, partition=0, batches=batches)
     return cluster.broker().Produce(request, timeout=60).partitions[0]
