@@ -10,6 +10,8 @@ NUMBERS = {
     Field.TYPE_UINT64: "UInt64", Field.TYPE_FIXED64: "UInt64",
     Field.TYPE_DOUBLE: "Double", Field.TYPE_FLOAT: "Float",
 }
+# Repeated fields that are not arrays, but a type of `Messages/Support` that can be written as one.
+LISTS = {"newswire.v1.ProduceRequest.records": "RecordList"}
 
 
 class FieldCode:
@@ -25,6 +27,7 @@ class FieldCode:
         if field.type == Field.TYPE_MESSAGE and model.messages[field.type_name].is_map_entry:
             self.map_entry = model.messages[field.type_name]
         self.is_repeated = field.label == Field.LABEL_REPEATED
+        self.list_type = LISTS.get(f"{message.full_name}.{field.name}")
 
     # One value of the field's type.
 
@@ -75,7 +78,7 @@ class FieldCode:
             key, value = self.map_entry.proto.field
             return f"[{self.element_type(key)}: {self.element_type(value)}]"
         if self.is_repeated:
-            return f"[{self.element_type()}]"
+            return self.list_type or f"[{self.element_type()}]"
         if self.is_payload:
             return "Bytes.Payload"
         return self.element_type() + ("?" if self.field.type == Field.TYPE_MESSAGE else "")

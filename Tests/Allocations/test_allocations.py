@@ -10,7 +10,7 @@ import pytest
 
 from Harness.cluster import Cluster, programs
 from Harness.preloading import library
-from Harness.stubs import broker
+from Harness.stubs import broker, types
 
 SOURCE = Path(__file__).resolve().parent / "counting.c"
 FEW = 10_000
@@ -30,8 +30,8 @@ class Counted(Cluster):
         environment = {"LD_PRELOAD": library(SOURCE, linked=["crypto"]), "ALLOCATIONS_FOLDER": str(self.counts), **settings}
         super().__init__(scratch / "data", "--brokers", str(brokers), "--no-restart", environment=environment)
 
-    def allocations(self):
-        return int.from_bytes((self.counts / str(self.pid("broker-1"))).read_bytes(), "little")
+    def allocations(self, node="broker-1"):
+        return int.from_bytes((self.counts / str(self.pid(node))).read_bytes(), "little")
 
     def bench(self, kind, records, *words):
         """Runs a benchmark, and returns the broker's number of allocations meanwhile."""
@@ -104,3 +104,26 @@ def test_reading_plain_records_takes_no_memory_for_each_record_or_batch(scratch)
         each = (cluster.allocations() - before) / count
     print(round(each, 2))
     assert count >= FEW and each < 0.1
+
+
+def test_large_requests_and_answers_take_no_memory_for_each_plain_record_on_any_broker(scratch):
+    headers = [types.Header(key="the-trace-that-it-belongs-to", value=bytes(16))] * 2
+    records = [types.Record(key=b"%d" % number, value=bytes(100), headers=headers) for number in range(4000)]
+    written = broker.ProduceRequest(topic="plain", records=records)
+    consumed = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic="plain", beginning=True)], until_end=True)
+    fetched = broker.FetchRequest(partitions=[broker.FetchPartition(topic="plain", partition=n) for n in range(3)])
+    with Counted(scratch, brokers=2, NEWSWIRE_BALANCE_ENABLED="false") as cluster:
+        cluster.create_topic("plain", 3, on=[1])
+        other = cluster.broker(2)
+        calls = {
+            "Produce": lambda: sum(part.record_count for part in other.Produce(written, timeout=60).partitions),
+            "Consume": lambda: sum(len(answer.records) for answer in other.Consume(consumed, timeout=60)),
+            "Fetch": lambda: sum(len(part.records) for part in other.Fetch(fetched, timeout=60).partitions),
+        }
+        for name, call in calls.items():
+            call()
+            before = cluster.allocations("broker-1") + cluster.allocations("broker-2")
+            count = sum(call() for _ in range(10))
+            each = (cluster.allocations("broker-1") + cluster.allocations("broker-2") - before) / count
+            print(name, round(each, 3))
+            assert count >= FEW and each < 0.2, name

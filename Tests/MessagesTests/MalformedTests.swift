@@ -112,7 +112,7 @@ struct MalformedTests {
   @Test("a hundred thousand small records in one produce are read")
   func manyRecords() throws {
     let records = (0..<100_000).map { _ in NewswireV1.Record(value: [1]) }
-    let request = NewswireV1.ProduceRequest(topic: "t", records: records)
+    let request = NewswireV1.ProduceRequest(topic: "t", records: RecordList(records))
     #expect(try NewswireV1.ProduceRequest(decoding: request.serialized).records.count == 100_000)
   }
 }

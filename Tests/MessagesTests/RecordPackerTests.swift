@@ -34,9 +34,44 @@ struct RecordPackerTests {
   @Test("they are the bytes that the response would have had")
   func sameBytes() {
     #expect(packed(records, for: .consumed).bytes.array == API.ConsumeResponse(records: records).serialized)
-    let (direct, converted) = (packed(records, for: .fetched), PackedRecords(fetched: records))
-    #expect(direct.bytes.array == API.FetchedPartition(records: records).serialized)
-    #expect(direct.bytes == converted.bytes && direct.weight == converted.weight)
+    #expect(packed(records, for: .fetched).bytes.array == API.FetchedPartition(records: records).serialized)
+  }
+
+  @Test("they can be taken from another broker's answer, wherever they stand in it")
+  func consumedApart() throws {
+    let rest = API.ConsumeResponse(topic: "t", nextOffset: 7)
+    let (first, others) = (packed([records[0]], for: .consumed), packed(Array(records[1...]), for: .consumed))
+    let (head, all) = (ByteSlice(rest.serialized), packed(records, for: .consumed))
+    for pieces in [[head, all.bytes], [all.bytes, head], [first.bytes, head, others.bytes]] {
+      let message = ByteSlice(joining: pieces)
+      let (response, found) = try API.ConsumeResponse.decode(apart: message)
+      #expect(response == rest && found.bytes == all.bytes && found.weight == all.weight)
+      #expect(found.bytes.storage !== message.storage)
+    }
+  }
+
+  @Test("each partition of a fetch keeps its own")
+  func fetchedApart() throws {
+    let lists = [records, [], [records[3]]]
+    let whole = API.FetchResponse(partitions: lists.map { .init(topic: "t", nextOffset: 9, records: $0) })
+    let (response, found) = try API.FetchResponse.decode(apart: ByteSlice(whole.serialized))
+    #expect(response.partitions == lists.map { _ in .init(topic: "t", nextOffset: 9) })
+    #expect(found.map(\.bytes) == lists.map { packed($0, for: .fetched).bytes })
+    #expect(found.map(\.weight) == lists.map { packed($0, for: .fetched).weight })
+  }
+
+  @Test("batches that are passed on are not copied")
+  func batchesApart() throws {
+    let batches = Payload.bytes(ByteSlice([1, 2, 3]))
+    let consumed = ByteSlice(API.ConsumeResponse(topic: "t", batches: batches).serialized)
+    #expect(try API.ConsumeResponse.decode(apart: consumed).0.batches.slice?.storage === consumed.storage)
+    let fetched = ByteSlice(API.FetchResponse(partitions: [.init(), .init(topic: "t")], batches: batches).serialized)
+    #expect(try API.FetchResponse.decode(apart: fetched).0.batches.slice?.storage === fetched.storage)
+  }
+
+  @Test("broken records are not passed on", arguments: [[0x62, 3, 8], [0x60, 1], [0x62, 2, 0x2A, 5], [0x62, 1, 0]])
+  func brokenApart(bytes: [UInt8]) {
+    #expect(throws: MessageError.self) { try API.ConsumeResponse.decode(apart: ByteSlice(bytes)) }
   }
 
   @Test("a response in pieces is the response", arguments: [0, 127, 128, 16_383, 16_384])
@@ -75,7 +110,6 @@ struct RecordPackerTests {
     packer.expect(1 << 20)
     #expect(append(records[1], to: &packer))
     #expect(packer.finish().bytes.storage?.capacity ?? .max < 100)
-    #expect(PackedRecords(fetched: [records[1]]).bytes.storage?.capacity ?? .max < 100)
   }
 
   @Test("the largest response of the smallest records or headers can be decoded", arguments: [0, 100])

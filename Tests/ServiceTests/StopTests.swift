@@ -50,7 +50,7 @@ struct StopTests {
       try await cluster.createTopic("t", partitions: 1)
       let channel = try await cluster.channel(.broker(1))
       let stream = channel.stream(NewswireV1.Broker.produceStream, options: CallOptions(waitForReady: true))
-      let records = [NewswireV1.Record(value: [1])]
+      let records: RecordList = [NewswireV1.Record(value: [1])]
       // Waits a second for the records before it, which never come.
       try await stream.send(
         .init(

@@ -37,10 +37,14 @@ public struct RecordBatchBuilder {
 
   /// The maximum number of bytes that a record of this size adds to a batch.
   public static func sizeMax(keyBytes: Int, valueBytes: Int, headers: [RecordHeader] = []) -> Int {
-    // Length, attributes, timestamp delta, offset delta, key length, value length, header count.
-    headers.reduce(5 + 1 + 10 + 5 + 5 + keyBytes + 5 + valueBytes + 5) {
-      $0 + 5 + $1.key.utf8.count + 5 + ($1.value?.count ?? 0)
-    }
+    let bytes = headers.reduce(keyBytes + valueBytes) { $0 + $1.key.utf8.count + ($1.value?.count ?? 0) }
+    return sizeMax(recordsCount: 1, headersCount: headers.count, contentBytes: bytes)
+  }
+
+  /// The same for several records, whose keys and values and those of their headers have `contentBytes` in all.
+  public static func sizeMax(recordsCount: Int, headersCount: Int, contentBytes: Int) -> Int {
+    // Length, attributes, timestamp delta, offset delta, key length, value length, header count; a header's two lengths.
+    recordsCount * (5 + 1 + 10 + 5 + 5 + 5 + 5) + headersCount * (5 + 5) + contentBytes
   }
 
   /// By how much `sizeMax` is too high, unless a batch is very large or very old: a record's numbers then take at most 12

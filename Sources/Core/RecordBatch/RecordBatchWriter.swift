@@ -5,6 +5,9 @@ public import Model
 /// The memory starts with space for the header, which `finish` fills in. The writer only keeps track of what has been
 /// written, so the caller must pass the same memory to every call.
 public struct RecordBatchWriter: Hashable, Sendable {
+  /// A header's key and value, in memory of the caller.
+  public typealias LentHeader = (key: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer?)
+
   /// Large enough for the checksum's full speed, and small enough for the processor's first cache.
   private static let checksumStepBytes = 8 << 10
 
@@ -29,12 +32,37 @@ public struct RecordBatchWriter: Hashable, Sendable {
     key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, headers: [RecordHeader] = [], timestamp: Timestamp,
     to memory: UnsafeMutableRawBufferPointer
   ) -> Bool {
+    let bytes = headers.reduce(0) { $0 + Self.encodedSize($1.key.utf8.count) + Self.encodedSize($1.value?.count) }
+    return append(key, value, timestamp, headers: (headers.count, bytes), to: memory) { cursor in
+      for header in headers { cursor.write(header) }
+    }
+  }
+
+  /// Like `append(key:value:headers:timestamp:to:)`, with headers whose bytes lie elsewhere. Their keys must be UTF-8.
+  public mutating func append(
+    key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, lentHeaders headers: UnsafeBufferPointer<LentHeader>,
+    timestamp: Timestamp, to memory: UnsafeMutableRawBufferPointer
+  ) -> Bool {
+    let bytes = headers.reduce(0) { $0 + Self.encodedSize($1.key.count) + Self.encodedSize($1.value?.count) }
+    return append(key, value, timestamp, headers: (headers.count, bytes), to: memory) { cursor in
+      for header in headers {
+        cursor.write(run: header.key)
+        cursor.write(run: header.value)
+      }
+    }
+  }
+
+  @inline(__always)
+  private mutating func append(
+    _ key: UnsafeRawBufferPointer?, _ value: UnsafeRawBufferPointer?, _ timestamp: Timestamp,
+    headers: (count: Int, bytes: Int), to memory: UnsafeMutableRawBufferPointer,
+    writeHeaders: (inout RecordCursor) -> Void
+  ) -> Bool {
     let base = isEmpty ? timestamp : baseTimestamp
     let timestampDelta = timestamp.rawValue &- base.rawValue
     let length =
       1 + Varint.byteCount(timestampDelta) + Varint.byteCount(Int64(recordsCount)) + Self.encodedSize(key?.count)
-      + Self.encodedSize(value?.count) + Varint.byteCount(Int64(headers.count))
-      + headers.reduce(0) { $0 + Self.encodedSize($1.key.utf8.count) + Self.encodedSize($1.value?.count) }
+      + Self.encodedSize(value?.count) + Varint.byteCount(Int64(headers.count)) + headers.bytes
     let end = sizeInBytes + Varint.byteCount(Int64(length)) + length
     guard end <= memory.count, Int(recordsCount) < RecordBatchBuilder.recordsMax, let start = memory.baseAddress
     else { return false }
@@ -47,7 +75,7 @@ public struct RecordBatchWriter: Hashable, Sendable {
     cursor.write(run: key)
     cursor.write(run: value)
     cursor.write(Int64(headers.count))
-    for header in headers { cursor.write(header) }
+    writeHeaders(&cursor)
 
     baseTimestamp = base
     maxTimestamp = max(maxTimestamp, timestamp)

@@ -104,15 +104,20 @@ extension RecordView {
   /// Returns the headers in order; `records` is the block that the record was read from.
   public func headers(in records: UnsafeRawBufferPointer) -> [RecordHeaderView] {
     guard headersCount > 0 else { return [] }
-    var parser = RecordParser(bytes: records, position: headers.lowerBound, end: headers.upperBound)
     var found: [RecordHeaderView] = []
     found.reserveCapacity(headersCount)
+    forEachHeader(in: records) { found.append($0) }
+    return found
+  }
+
+  /// Calls `body` with each header in order; `records` is the block that the record was read from.
+  public func forEachHeader(in records: UnsafeRawBufferPointer, _ body: (RecordHeaderView) -> Void) {
+    var parser = RecordParser(bytes: records, position: headers.lowerBound, end: headers.upperBound)
     for _ in 0..<headersCount {
       // The reader has already validated these bytes.
       guard let key = try? parser.run(), let value = try? parser.run() as Range<Int>?? else { break }
-      found.append(RecordHeaderView(key: key, value: value))
+      body(RecordHeaderView(key: key, value: value))
     }
-    return found
   }
 
   /// The most that the names of the headers grow by in a plain record, where a byte that is not text becomes U+FFFD.

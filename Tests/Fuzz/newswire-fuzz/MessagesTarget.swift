@@ -13,6 +13,27 @@ func fuzzMessages(_ bytes: UnsafeRawBufferPointer) {
   guard let (high, behindHigh) = choice(bytes), let (low, rest) = choice(behindHigh) else { return }
   let type = everyMessage[(high << 8 | low) % everyMessage.count]
   check(type, Array(rest))
+  if type == NewswireV1.ConsumeResponse.self { checkConsumed(ByteSlice(copying: rest)) }
+  if type == NewswireV1.FetchResponse.self { checkFetched(ByteSlice(copying: rest)) }
+}
+
+/// An answer must mean the same after a broker has passed it on.
+private func checkConsumed(_ bytes: ByteSlice) {
+  let apart = try? NewswireV1.ConsumeResponse.decode(apart: bytes)
+  guard let whole = try? NewswireV1.ConsumeResponse(decoding: bytes) else { return }
+  guard let (rest, records) = apart, rest.records.isEmpty,
+    (try? NewswireV1.ConsumeResponse(decoding: rest.serialized + records.bytes.array)) == whole
+  else { fatalError("an answer to Consume changes when it is passed on") }
+}
+
+private func checkFetched(_ bytes: ByteSlice) {
+  let apart = try? NewswireV1.FetchResponse.decode(apart: bytes)
+  guard let whole = try? NewswireV1.FetchResponse(decoding: bytes) else { return }
+  guard let (rest, records) = apart, rest.batches == whole.batches,
+    let again = try? NewswireV1.FetchResponse(
+      decoding: ByteSlice(joining: rest.pieces(records: records.map { [$0.bytes] }))),
+    again.partitions == whole.partitions
+  else { fatalError("an answer to Fetch changes when it is passed on") }
 }
 
 private func check<M: WireMessage>(_ type: M.Type, _ bytes: [UInt8]) {

@@ -76,7 +76,7 @@ func produceSeeds() throws -> [[UInt8]] {
     NewswireV1.Record(
       timestampMs: 5, key: [3], value: [9], headers: [NewswireV1.Header(key: "h", value: [1]), .init(key: "")]),
   ]
-  var inRecords = NewswireV1.ProduceRequest(topic: "t", records: records)
+  var inRecords = NewswireV1.ProduceRequest(topic: "t", records: RecordList(records))
   var seeds = [inRecords]
   inRecords.partition = 1
   inRecords.producer = NewswireV1.ProducerState(producerID: 7, producerEpoch: 0, baseSequence: 3)

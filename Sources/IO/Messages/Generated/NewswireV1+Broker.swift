@@ -100,7 +100,7 @@ extension NewswireV1 {
     public var writerEpoch: Int64? = nil
     /// The records, at most 100,000. Each must fit into the topic's `max.message.bytes` (default 1,048,588, as in Kafka)
     /// as a batch of its own. Small requests that arrive together may share a batch in the log.
-    public var records: [NewswireV1.Record] = []
+    public var records: RecordList = []
     /// In ProduceStream: treat this request like a Produce call of its own. It neither waits for other requests nor holds
     /// them up, and is answered as soon as possible. So many producers can share one call. Records with a
     /// producer id still keep their order, by their sequence numbers.
@@ -124,7 +124,7 @@ extension NewswireV1 {
       transactionalID: String = "",
       leaderEpoch: Int32? = nil,
       writerEpoch: Int64? = nil,
-      records: [NewswireV1.Record] = [],
+      records: RecordList = [],
       unordered: Bool = false,
       batches: Bytes.Payload = .none
     ) {

@@ -88,13 +88,16 @@ extension Arena {
   /// A null-terminated copy of the text. protobuf-c ends strings at the first NUL, so any inside become U+FFFD.
   package func string(_ text: String) -> UnsafeMutablePointer<CChar> {
     var text = text
-    let copy = text.withUTF8 { utf8 in
-      let copy = raw(utf8.count + 1)
-      if let source = utf8.baseAddress { copy.copyMemory(from: source, byteCount: utf8.count) }
-      copy.storeBytes(of: 0, toByteOffset: utf8.count, as: UInt8.self)
-      return copy.assumingMemoryBound(to: CChar.self)
-    }
+    let copy = text.withUTF8(terminated)
     return strlen(copy) == text.utf8.count ? copy : string(withoutNUL(text))
+  }
+
+  /// A copy of the bytes, followed by a NUL.
+  func terminated(_ utf8: UnsafeBufferPointer<UInt8>) -> UnsafeMutablePointer<CChar> {
+    let copy = raw(utf8.count + 1)
+    if let source = utf8.baseAddress { copy.copyMemory(from: source, byteCount: utf8.count) }
+    copy.storeBytes(of: 0, toByteOffset: utf8.count, as: UInt8.self)
+    return copy.assumingMemoryBound(to: CChar.self)
   }
 
   private func withoutNUL(_ text: String) -> String {

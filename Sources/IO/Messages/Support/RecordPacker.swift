@@ -16,7 +16,7 @@ public struct PackedRecords: Sendable {
   public static let none = PackedRecords(bytes: .empty, weight: 0)
   /// What each record and header counts beyond its bytes. A message full of tiny ones would take its receiver too much
   /// memory: `WireCheck` refuses it.
-  fileprivate static let surcharge = 24
+  static let surcharge = 24
 
   /// The encoded records.
   public let bytes: ByteSlice
@@ -25,12 +25,6 @@ public struct PackedRecords: Sendable {
 }
 
 extension PackedRecords {
-  /// Encodes records for a `FetchedPartition`.
-  public init(fetched records: [NewswireV1.Record]) {
-    let bytes = NewswireV1.FetchedPartition(records: records).encoded().head
-    self.init(holding: bytes, weight: records.reduce(bytes.count) { $0 + Self.surcharge * (1 + $1.headers.count) })
-  }
-
   /// Copies `bytes` if they would keep much more memory alive than is counted: a reader may be slow to take them.
   fileprivate init(holding bytes: ByteSlice, weight: Int) {
     let isTight = bytes.storage?.capacity ?? 0 <= weight + weight / 4 + 64
@@ -39,7 +33,7 @@ extension PackedRecords {
 }
 
 extension NewswireV1.FetchResponse {
-  private static let partitionsField: UInt32 = 1
+  static let partitionsField: UInt32 = 1
 
   /// The encoded response in pieces, with the bytes of each partition's `PackedRecords`. They are not copied.
   public func pieces(records: [[ByteSlice]]) -> [ByteSlice] {
@@ -79,13 +73,7 @@ public struct RecordPacker: Sendable {
   public mutating func append(
     offset: Int64, timestampMs: Int64, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?, headers: [Header]
   ) -> Bool {
-    var record = Newswire__V1__Record()
-    newswire__v1__record__init(&record)
-    (record.offset, record.timestamp_ms) = (offset, timestampMs)
-    if let key { (record.key_presence_case, record.key) = (NEWSWIRE__V1__RECORD__KEY_PRESENCE_KEY, .init(key)) }
-    if let value {
-      (record.value_presence_case, record.value) = (NEWSWIRE__V1__RECORD__VALUE_PRESENCE_VALUE, .init(value))
-    }
+    var record = Newswire__V1__Record(offset: offset, timestampMs: timestampMs, key: key, value: value)
     guard !headers.isEmpty else { return append(&record) }
     let arena = Arena.ofThisThread
     defer { arena.reset() }
@@ -121,11 +109,24 @@ public struct RecordPacker: Sendable {
   }
 }
 
+extension Newswire__V1__Record {
+  /// A record without headers that refers to `key` and `value`.
+  init(offset: Int64, timestampMs: Int64, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?) {
+    self.init()
+    newswire__v1__record__init(&self)
+    (self.offset, timestamp_ms) = (offset, timestampMs)
+    if let key { (key_presence_case, self.key) = (NEWSWIRE__V1__RECORD__KEY_PRESENCE_KEY, .init(key)) }
+    if let value { (value_presence_case, self.value) = (NEWSWIRE__V1__RECORD__VALUE_PRESENCE_VALUE, .init(value)) }
+  }
+}
+
 extension Arena {
-  fileprivate func header(_ header: RecordPacker.Header) -> UnsafeMutablePointer<Newswire__V1__Header>? {
+  /// A header that refers to the given value.
+  func header(_ header: RecordPacker.Header) -> UnsafeMutablePointer<Newswire__V1__Header>? {
     let wire = allocate(Newswire__V1__Header.self)
     newswire__v1__header__init(wire)
-    wire.pointee.key = string(String(decoding: header.key, as: UTF8.self))
+    let key = header.key.assumingMemoryBound(to: UInt8.self)
+    wire.pointee.key = key.isText ? terminated(key) : string(String(decoding: key, as: UTF8.self))
     if let value = header.value {
       (wire.pointee.value_presence_case, wire.pointee.value) = (
         NEWSWIRE__V1__HEADER__VALUE_PRESENCE_VALUE, .init(value)

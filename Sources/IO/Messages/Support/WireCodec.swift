@@ -51,6 +51,8 @@ package enum WireCodec {
   package static func encode<M: WireMessage>(_ message: M) -> EncodedMessage {
     let arena = Arena.ofThisThread
     defer { arena.reset() }
+    // The structs may refer to its memory.
+    defer { withExtendedLifetime(message) {} }
     let wire = UnsafeRawPointer(arena.message(message)).assumingMemoryBound(to: ProtobufCMessage.self)
     let payload = message.wirePayload
     let count = protobuf_c_message_get_packed_size(wire)

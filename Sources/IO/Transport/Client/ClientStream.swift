@@ -43,7 +43,7 @@ public final class ClientStream<Request: Message, Answer: Message>: Sendable {
     do {
       return (try Answer(decoding: received.bytes), received.wasCompressed)
     } catch {
-      let status = Status(.internal, "an answer cannot be read: \(error)")
+      let status = Status(unreadable: error)
       buffer.execute { $0.call?.cancel(status) }
       throw status
     }

@@ -40,6 +40,9 @@ public final class ClientStreamCall<Request: Message, Answer: Message> {
   /// Cancels the call.
   public func cancel() { call.cancel() }
 
+  /// Cancels the call, and tells its handler that it has ended with `status`.
+  public func cancel(_ status: Status) { call.cancel(status) }
+
   /// Pauses receiving. Flow control then makes the server pause too. A few more messages may still arrive.
   public func pauseReceiving() { call.pauseReceiving() }
 
@@ -61,11 +64,16 @@ final class ClientStreamAdapter<Handler: ClientStreamHandler>: ClientCallHandler
     do {
       try decoder.decode(message.bytes) { handler.onMessage($0) }
     } catch {
-      call?.cancel(Status(.internal, "an answer cannot be read: \(error)"))
+      call?.cancel(Status(unreadable: error))
     }
   }
 
   func writable() { handler.onWritable() }
 
   func ended(_ status: Status) { handler.onClosed(status) }
+}
+
+extension Status {
+  /// The status for an answer that cannot be decoded.
+  public init(unreadable error: MessageError) { self.init(.internal, "an answer cannot be read: \(error)") }
 }

@@ -210,8 +210,7 @@ final class FetchOperation: CursorOwner {
     reading = nil
     if cursor.relay == nil, turns.silent.contains(cursor.index), case .answer = step { answeredHereAt = call.loop.now }
     switch step {
-    case .answer(let answer, let packed, _):
-      take(answer, answer.records.isEmpty ? packed : PackedRecords(fetched: answer.records), cursor)
+    case .answer(let answer, let packed, _): take(answer, packed, cursor)
     // A partition without an answer yet will give one as soon as it can.
     case .waiting: break
     case .failed(let refusal):

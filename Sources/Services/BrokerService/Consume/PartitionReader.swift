@@ -42,7 +42,7 @@ struct ReadOptions: Sendable {
 
 /// The result of one reading step.
 enum ReadStep: Sendable {
-  /// Records, or just new offsets. Plain records of a replica on this broker are `packed`, not part of the response.
+  /// Records, or just new offsets. Plain records are `packed`, not part of the response.
   /// With `hasMore`, the next ones have been decoded too, and take memory until they are asked for.
   case answer(NewswireV1.ConsumeResponse, packed: PackedRecords = .none, hasMore: Bool = false)
   /// There is nothing to read. The reader will be woken when that may have changed.

@@ -37,11 +37,12 @@ struct PlainRecordEncoder {
   mutating func add(_ batch: RecordBatchView, _ decompressor: @escaping Decompressor) throws(RecordBatchError) {
     guard !batch.header.attributes.isControl, batch.header.nextOffset > from else { return }
     let header = batch.header
+    var headers: [RecordPacker.Header] = []
     try batch.forEachRecord(decompressor: decompressor) { record, block in
       let offset = record.offset(in: header)
       guard offset >= from, stoppedAt == nil else { return }
       if heldBytes < Self.heldBytesMax {
-        add(record, at: offset, time: record.timestamp(in: header), in: block)
+        add(record, at: offset, time: record.timestamp(in: header), in: block, listingHeadersIn: &headers)
       } else {
         stoppedAt = offset
       }
@@ -49,10 +50,12 @@ struct PlainRecordEncoder {
   }
 
   private mutating func add(
-    _ record: RecordView, at offset: Offset, time: Timestamp, in block: UnsafeRawBufferPointer
+    _ record: RecordView, at offset: Offset, time: Timestamp, in block: UnsafeRawBufferPointer,
+    listingHeadersIn headers: inout [RecordPacker.Header]
   ) {
     func bytes(_ range: Range<Int>) -> UnsafeRawBufferPointer { .init(rebasing: block[range]) }
-    let headers = record.headers(in: block).map { (key: bytes($0.key), value: $0.value.map(bytes)) }
+    if !headers.isEmpty { headers.removeAll(keepingCapacity: true) }
+    record.forEachHeader(in: block) { headers.append((bytes($0.key), $0.value.map(bytes))) }
     packer.expect(block.count - record.headers.upperBound)
     while !packer.append(
       offset: offset.rawValue, timestampMs: time.rawValue, key: record.key.map(bytes), value: record.value.map(bytes),

@@ -36,13 +36,16 @@ final class ResolvedTopic: Sendable {
   func leader(of partition: PartitionIndex) -> BrokerID? { topic.partitions[Int(partition.rawValue)].leader }
 
   /// The partition of a record with this key; `keyless` is that of records without one.
-  func partition(forKey key: [UInt8]?, keyless: PartitionIndex) -> PartitionIndex {
+  func partition(forKey key: UnsafeRawBufferPointer?, keyless: PartitionIndex) -> PartitionIndex {
     key.map { Model.partition(forKey: $0, partitionCount: Int32(partitionCount)) } ?? keyless
   }
 
   /// The partition of all the records, of which there must be at least one; nil if they go to several.
-  func partition(ofAll records: [NewswireV1.Record], keyless: PartitionIndex) -> PartitionIndex? {
-    let first = partition(forKey: records[0].key, keyless: keyless)
-    return records.dropFirst().allSatisfy { partition(forKey: $0.key, keyless: keyless) == first } ? first : nil
+  func partition(ofAll records: RecordList, keyless: PartitionIndex) -> PartitionIndex? {
+    records.withEntries { entries in
+      var rest = entries
+      let first = partition(forKey: rest.next()?.key, keyless: keyless)
+      return rest.allSatisfy { partition(forKey: $0.key, keyless: keyless) == first } ? first : nil
+    }
   }
 }

@@ -5,38 +5,44 @@ internal import Model
 internal import RecordBatch
 
 /// Builds batches from a request's plain records, directly in the memory that will be written to disk.
-///
-/// Add the records in order, then call `finish` to close the last batch.
 struct BatchMaker {
   private let configuration: TopicConfiguration
   private let now: Timestamp
   private let memory: ChunkAllocator
   private var producer: ProducerStamp?
   /// An upper bound for the size of the records still to come.
-  private var bytesLeft: Int
+  private var bytesLeft = 0
   private var writer = RecordBatchWriter()
   /// True if the batch's first record has a timestamp of its own.
   private var beginsWithOwnTime = false
   /// How much larger the batch might be with another arrival time. A retry must split at the same records.
   private var slackBytes = 0
   private var room: (storage: ByteStorage, offset: Int, count: Int)?
-  private(set) var batches = SmallArray<ByteSlice>.none
-  private(set) var headers = SmallArray<RecordBatchHeader>.none
+  private var batches = SmallArray<ByteSlice>.none
+  private var headers = SmallArray<RecordBatchHeader>.none
 
-  /// `bytesMax` is the sum of `sizeMax` over all records.
-  init(
-    _ configuration: TopicConfiguration, _ producer: ProducerStamp?, at now: Timestamp, bytesMax: Int,
-    memory: ChunkAllocator
-  ) {
+  init(_ configuration: TopicConfiguration, _ producer: ProducerStamp?, at now: Timestamp, memory: ChunkAllocator) {
     self.configuration = configuration
     self.producer = producer
     self.now = now
     self.memory = memory
-    bytesLeft = bytesMax
   }
 
-  /// Adds a record; `index` is its position in the request.
-  mutating func add(_ record: NewswireV1.Record, _ index: Int) throws(Refusal) {
+  /// Builds the batches of one partition. `bytesMax` is the sum of `sizeMax` over the records.
+  mutating func write(
+    _ records: some Sequence<RecordList.Entry>, bytesMax: Int, to partition: PartitionIndex
+  ) throws(Refusal) -> PartitionWrite {
+    bytesLeft = bytesMax
+    for record in records { try add(record) }
+    try finish()
+    let count = headers.reduce(0) { $0 + Int($1.recordsCount) }
+    return PartitionWrite(
+      partition: partition, batches: exchange(&batches, with: .none), headers: exchange(&headers, with: .none),
+      recordCount: count)
+  }
+
+  private mutating func add(_ record: RecordList.Entry) throws(Refusal) {
+    let index = record.index
     guard record.timestampMs >= 0 else {
       throw Refusal(
         .invalidRequest, "record \(index) has the negative timestamp \(record.timestampMs)", field: "records")
@@ -79,7 +85,7 @@ struct BatchMaker {
   }
 
   /// Closes the current batch.
-  mutating func finish() throws(Refusal) {
+  private mutating func finish() throws(Refusal) {
     guard let room else { return }
     let batch = UnsafeMutableRawBufferPointer(start: room.storage.base + room.offset, count: room.count)
     if configuration.codec == .none {
@@ -119,11 +125,16 @@ extension TopicConfiguration {
 
 extension RecordBatchWriter {
   /// Appends a record of a request that has arrived at `now`. Returns false and changes nothing if it does not fit.
-  mutating func append(_ record: NewswireV1.Record, at now: Timestamp, to memory: UnsafeMutableRawBufferPointer) -> Bool
-  {
-    append(
-      key: record.key, value: record.value, headers: record.headers.map { RecordHeader(key: $0.key, value: $0.value) },
-      timestamp: record.timestamp(arrivingAt: now), to: memory)
+  mutating func append(_ record: RecordList.Entry, at now: Timestamp, to memory: UnsafeMutableRawBufferPointer) -> Bool {
+    let timestamp = record.timestamp(arrivingAt: now)
+    func append(with headers: UnsafeBufferPointer<LentHeader>) -> Bool {
+      self.append(key: record.key, value: record.value, lentHeaders: headers, timestamp: timestamp, to: memory)
+    }
+    guard record.headers.count > 0 else { return append(with: .init(start: nil, count: 0)) }
+    return withUnsafeTemporaryAllocation(of: LentHeader.self, capacity: record.headers.count) { headers in
+      let count = headers.initialize(from: record.headers).index
+      return append(with: .init(rebasing: headers[..<count]))
+    }
   }
 }
 
@@ -137,19 +148,21 @@ extension NewswireV1.Record {
         NewswireV1.Header(key: String(decoding: block[$0.key], as: UTF8.self), value: $0.value.map(bytes))
       })
   }
+}
 
+extension RecordList.Entry {
   /// An upper bound for the record's size in a batch.
-  @inline(__always)
   var sizeMax: Int {
-    let size = RecordBatchBuilder.sizeMax(keyBytes: key?.count ?? 0, valueBytes: value?.count ?? 0)
-    return headers.isEmpty ? size : headers.reduce(size) { $0 + 10 + $1.key.utf8.count + ($1.value?.count ?? 0) }
+    RecordBatchBuilder.sizeMax(recordsCount: 1, headersCount: headers.count, contentBytes: contentBytes)
   }
 
   /// The record's own timestamp, or `now` if it has none.
   func timestamp(arrivingAt now: Timestamp) -> Timestamp { timestampMs == 0 ? now : Timestamp(timestampMs) }
 }
 
-extension [NewswireV1.Record] {
+extension RecordList {
   /// An upper bound for the records' size in a batch.
-  var sizeMax: Int { indices.reduce(0) { $0 + self[$1].sizeMax } }
+  var sizeMax: Int {
+    RecordBatchBuilder.sizeMax(recordsCount: count, headersCount: headersCount, contentBytes: contentBytes)
+  }
 }

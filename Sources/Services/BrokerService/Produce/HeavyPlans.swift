@@ -25,8 +25,6 @@ final class HeavyPlans {
   private static let backlogBytesMax = 8 << 20
   /// Enough connections get this far with one request each. Then all large requests are paused.
   private static let crowdBytesMax = 32 << 20
-  /// A plain record's place in its request, and the headers of its key's and its value's arrays.
-  private static let bytesPerRecord = MemoryLayout<NewswireV1.Record>.stride + 64
 
   private let loop: EventLoop
   private let turns = Turns(atOnce: 4)
@@ -41,7 +39,7 @@ final class HeavyPlans {
 
   /// Counts `request` as waiting to be planned, until it is `release`d.
   func hold(_ request: NewswireV1.ProduceRequest) -> Load {
-    let copiedBytes = request.records.sizeMax + request.records.count * Self.bytesPerRecord
+    let copiedBytes = request.records.byteCount
     let load = Load(copiedBytes: copiedBytes, bytes: copiedBytes + request.batches.count)
     CallContext.countAsReceived(copiedBytes)
     backlogBytes += load.bytes

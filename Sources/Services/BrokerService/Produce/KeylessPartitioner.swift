@@ -41,5 +41,5 @@ struct KeylessPartitioner {
 
 extension NewswireV1.ProduceRequest {
   /// True if the broker has to choose a partition for some of the records.
-  var hasKeyless: Bool { partition == nil && records.contains { $0.key == nil } }
+  var hasKeyless: Bool { partition == nil && records.withEntries { $0.contains { $0.key == nil } } }
 }

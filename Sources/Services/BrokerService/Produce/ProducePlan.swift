@@ -239,33 +239,23 @@ enum ProducePlan {
       throw Refusal(
         .messageTooLarge, "\(records.count) records are given; at most \(recordsMax) are allowed", field: "records")
     }
-    let all = records.indices
     let producer = try request.producer.map { (state) throws(Refusal) in try stamp(state) }
     guard producer == nil || request.partition != nil else {
       throw Refusal(.invalidRequest, "a producer's sequence numbers belong to a partition: name it", field: "partition")
     }
-    let configuration = topic.configuration
-    let named = request.partition.map { PartitionIndex($0) }
-    if let only = named ?? topic.partition(ofAll: records, keyless: keyless) {
-      return writes.append(try write(records, all, isAll: true, to: only, configuration, now, producer, memory))
+    var maker = BatchMaker(topic.configuration, producer, at: now, memory: memory)
+    try records.withEntries { (entries) throws(Refusal) in
+      let named = request.partition.map { PartitionIndex($0) }
+      if let only = named ?? topic.partition(ofAll: records, keyless: keyless) {
+        return writes.append(try maker.write(entries, bytesMax: records.sizeMax, to: only))
+      }
+      let sorted = SortedRecords(entries, of: topic, keyless: keyless)
+      try sorted.forEachPartition { (partition, entries) throws(Refusal) in
+        var write = try maker.write(entries, bytesMax: entries.reduce(0) { $0 + $1.sizeMax }, to: partition)
+        write.recordIndexes = entries.map { Int32($0.index) }
+        writes.append(write)
+      }
     }
-    let groups = Dictionary(grouping: all) { topic.partition(forKey: records[$0].key, keyless: keyless) }
-    for (partition, indexes) in groups.sorted(by: { $0.key < $1.key }) {
-      writes.append(try write(records, indexes, isAll: false, to: partition, configuration, now, nil, memory))
-    }
-  }
-
-  private static func write(
-    _ records: [NewswireV1.Record], _ indexes: some Collection<Int>, isAll: Bool, to partition: PartitionIndex,
-    _ configuration: TopicConfiguration, _ now: Timestamp, _ producer: ProducerStamp?, _ memory: ChunkAllocator
-  ) throws(Refusal) -> PartitionWrite {
-    let bytesMax = indexes.reduce(0) { $0 + records[$1].sizeMax }
-    var maker = BatchMaker(configuration, producer, at: now, bytesMax: bytesMax, memory: memory)
-    for index in indexes { try maker.add(records[index], index) }
-    try maker.finish()
-    return PartitionWrite(
-      partition: partition, batches: maker.batches, headers: maker.headers, recordCount: indexes.count,
-      recordIndexes: isAll ? [] : indexes.map { Int32($0) })
   }
 }
 

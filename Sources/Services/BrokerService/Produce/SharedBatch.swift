@@ -122,7 +122,7 @@ final class SharedBatch {
     for (call, share) in shares {
       let request = NewswireV1.ProduceRequest(
         topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire, timeout: left,
-        correlationID: share.correlationID, records: Array(records[share.records]))
+        correlationID: share.correlationID, records: RecordList(Array(records[share.records])))
       ProduceOperation.begin(request, for: .call(call), calls, on: lane)
     }
   }

@@ -36,10 +36,12 @@ struct SharedRecords {
     let first = count
     var newest = Timestamp(.min)
     bytes.withUnsafeMutableBytes { memory in
-      for record in request.records {
-        let fits = writer.append(record, at: now, to: memory)
-        precondition(fits, "a record is larger than its upper bound")
-        newest = max(newest, record.timestamp(arrivingAt: now))
+      request.records.withEntries { entries in
+        for record in entries {
+          let fits = writer.append(record, at: now, to: memory)
+          precondition(fits, "a record is larger than its upper bound")
+          newest = max(newest, record.timestamp(arrivingAt: now))
+        }
       }
     }
     return Share(correlationID: request.correlationID, records: first..<count, maxTimestamp: newest)

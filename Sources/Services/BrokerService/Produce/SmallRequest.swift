@@ -48,16 +48,15 @@ struct SmallRequest {
   func takeTurn(on lane: BrokerLane) { if let turn { lane.keylessPartitioner.take(turn, in: topic) } }
 
   /// An upper bound for the size of the records; nil if they are too large or might be refused.
-  private static func size(of records: [NewswireV1.Record], in topic: ResolvedTopic, at now: Timestamp) -> Int? {
-    let bytesMax = min(bytesMax, topic.sharedBytesMax)
-    var bytes = 0
-    for index in records.indices {
-      bytes += records[index].sizeMax
-      guard bytes <= bytesMax, 0...now.rawValue + timestampAheadMax ~= records[index].timestampMs,
-        records[index].key != nil || !topic.configuration.cleanupPolicy.compacts
-      else { return nil }
+  private static func size(of records: RecordList, in topic: ResolvedTopic, at now: Timestamp) -> Int? {
+    guard records.sizeMax <= min(bytesMax, topic.sharedBytesMax) else { return nil }
+    let areValid = records.withEntries { entries in
+      entries.allSatisfy {
+        0...now.rawValue + timestampAheadMax ~= $0.timestampMs
+          && ($0.key != nil || !topic.configuration.cleanupPolicy.compacts)
+      }
     }
-    return bytes
+    return areValid ? records.sizeMax : nil
   }
 
   /// The partition of all the records; nil if it does not exist, or they go to several.

@@ -22,7 +22,7 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   private let readOptions: ReadOptions
   private let context: CallContext
   private var sources: [TopicPartition: RemoteSource] = [:]
-  private var stream: ClientStreamCall<NewswireV1.ConsumeRequest, NewswireV1.ConsumeResponse>?
+  private var stream: ClientStreamCall<NewswireV1.ConsumeRequest, RawMessage>?
   private var bytes = 0
   /// Runs while the other broker is paused.
   private var pause: LoopTimer?
@@ -45,7 +45,7 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
       checked: readOptions.isChecked)
     // Without the caller's deadline, which would end single partitions here just before it ends the call.
     let options = CallRouting.options(context, until: nil)
-    stream = channel.open(NewswireV1.Broker.consume, options: options, handler: self)
+    stream = channel.open(NewswireV1.Broker.consume.raw, options: options, handler: self)
     stream?.send(request)
     stream?.finishSending()
   }
@@ -65,11 +65,16 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
 
   func isAwaited(_ source: RemoteSource) {}
 
-  func passedOn(_ answer: NewswireV1.ConsumeResponse) {
-    bytes -= answer.roughSize
+  func passedOn(_ answer: RelayedAnswer) {
+    bytes -= Self.roughSize(of: answer)
     guard let pause = pause.take() else { return }
     pause.cancel()
     if bytes < Self.bytesMax / 2 { stream?.resumeReceiving() } else { watchCaller() }
+  }
+
+  /// The approximate size in memory.
+  private static func roughSize(of answer: RelayedAnswer) -> Int {
+    100 + answer.response.batches.count + answer.records.weight
   }
 
   private func watchCaller() {
@@ -89,7 +94,14 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   func onHeaders(_ metadata: Metadata) {}
   func onWritable() {}
 
-  func onMessage(_ answer: NewswireV1.ConsumeResponse) {
+  func onMessage(_ message: RawMessage) {
+    do {
+      let (answer, records) = try NewswireV1.ConsumeResponse.decode(apart: message.bytes)
+      take(answer, records)
+    } catch { stream?.cancel(Status(unreadable: error)) }
+  }
+
+  private func take(_ answer: NewswireV1.ConsumeResponse, _ records: PackedRecords) {
     let place = TopicID(bytes: answer.topicID).map {
       TopicPartition(topic: $0, partition: PartitionIndex(answer.partition))
     }
@@ -102,8 +114,8 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
       let message = "too many records from other brokers wait here for slow readers: read from the leader"
       if giveUp(Refusal(.resourceExhausted, message)) { return }
     }
-    bytes += answer.roughSize
-    source.take(answer)
+    bytes += Self.roughSize(of: (answer, records))
+    source.take(answer, records)
     guard let stream, pause == nil, bytes >= Self.bytesMax else { return }
     stream.pauseReceiving()
     watchCaller()
@@ -130,9 +142,4 @@ extension RemoteSource {
       topicID: place.topic.bytes, partition: place.partition.rawValue, start: start,
       leaderEpoch: history.servedIn?.rawValue, epochs: history.epochStarts)
   }
-}
-
-extension NewswireV1.ConsumeResponse {
-  /// The approximate size in memory.
-  fileprivate var roughSize: Int { 100 + batches.count + records.sizeMax }
 }

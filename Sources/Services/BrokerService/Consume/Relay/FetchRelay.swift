@@ -13,15 +13,15 @@ final class FetchRelay: ReadRelay {
   /// One call, with the sources in the order of its request.
   private final class Round: ClientStreamHandler {
     let sources: [RemoteSource]
-    var call: ClientStreamCall<NewswireV1.FetchRequest, NewswireV1.FetchResponse>?
-    var completion: ((Result<NewswireV1.FetchResponse, Refusal>) -> Void)?
-    private var response = NewswireV1.FetchResponse()
+    var call: ClientStreamCall<NewswireV1.FetchRequest, RawMessage>?
+    var completion: ((Result<RawMessage, Refusal>) -> Void)?
+    private var response = RawMessage()
 
     init(_ sources: [RemoteSource]) { self.sources = sources }
 
     func onHeaders(_ metadata: Metadata) {}
     func onWritable() {}
-    func onMessage(_ message: NewswireV1.FetchResponse) { response = message }
+    func onMessage(_ message: RawMessage) { response = message }
     func onClosed(_ status: Status) {
       completion?(status.code == .ok ? .success(response) : .failure(Refusal(status.ofReading)))
     }
@@ -66,7 +66,7 @@ final class FetchRelay: ReadRelay {
 
   func isAwaited(_ source: RemoteSource) { askSoon() }
 
-  func passedOn(_ answer: NewswireV1.ConsumeResponse) {}
+  func passedOn(_ answer: RelayedAnswer) {}
 
   /// Asks after this turn of the loop, in which the caller may get to more partitions, or have enough.
   private func askSoon() {
@@ -96,7 +96,7 @@ final class FetchRelay: ReadRelay {
     self.round = round
     round.completion = { [weak self] in self?.answered(wanted, $0) }
     let options = CallRouting.options(context, until: nil)
-    round.call = channel.open(NewswireV1.Broker.fetch, options: options, handler: round)
+    round.call = channel.open(NewswireV1.Broker.fetch.raw, options: options, handler: round)
     round.call?.send(request)
     round.call?.finishSending()
   }
@@ -107,12 +107,12 @@ final class FetchRelay: ReadRelay {
     round.call?.cancel()
   }
 
-  private func answered(_ asked: [RemoteSource], _ result: Result<NewswireV1.FetchResponse, Refusal>) {
+  private func answered(_ asked: [RemoteSource], _ result: Result<RawMessage, Refusal>) {
     round = nil
     do throws(Refusal) {
-      for (source, answer) in zip(asked, try result.get().split(into: asked.count)) where source.isOpen {
+      for (source, (answer, records)) in zip(asked, try result.get().split(into: asked.count)) where source.isOpen {
         let isNews = !source.hasAnswered || answer.error != nil || answer.nextOffset != source.offset
-        if isNews { source.take(answer) }
+        if isNews { source.take(answer, records) }
       }
     } catch {
       for source in asked { source.close(error) }
@@ -132,21 +132,26 @@ extension RemoteSource {
   }
 }
 
-extension NewswireV1.FetchResponse {
-  /// The answers for the `count` partitions of the request, each with its share of the batches.
-  fileprivate func split(into count: Int) throws(Refusal) -> [NewswireV1.ConsumeResponse] {
-    let bytes = batches.slice ?? .empty
-    let sizes = partitions.map { Int($0.batchesBytes) }
-    guard sizes.count == count, sizes.allSatisfy({ $0 >= 0 }), sizes.reduce(0, +) == bytes.count else {
+extension RawMessage {
+  /// The answers of a `FetchResponse` for the `count` partitions of its request, each with its share of the batches.
+  fileprivate func split(into count: Int) throws(Refusal) -> [RelayedAnswer] {
+    let (response, records): (NewswireV1.FetchResponse, [PackedRecords])
+    do { (response, records) = try NewswireV1.FetchResponse.decode(apart: bytes) } catch {
+      throw Refusal(Status(unreadable: error))
+    }
+    let batches = response.batches.slice ?? .empty
+    let sizes = response.partitions.map { Int($0.batchesBytes) }
+    guard sizes.count == count, sizes.allSatisfy({ $0 >= 0 }), sizes.reduce(0, +) == batches.count else {
       throw Refusal(.internal, "the leader's answer to a fetch does not match the request")
     }
     var end = 0
-    return zip(partitions, sizes).map { part, size in
+    let answers = zip(response.partitions, sizes).map { part, size in
       end += size
       return NewswireV1.ConsumeResponse(
         highWatermark: part.highWatermark, logStartOffset: part.logStartOffset, lastStableOffset: part.lastStableOffset,
-        nextOffset: part.nextOffset, leaderEpoch: part.leaderEpoch, error: part.error, records: part.records,
-        epochs: part.epochs, batches: .bytes(bytes[end - size..<end]))
+        nextOffset: part.nextOffset, leaderEpoch: part.leaderEpoch, error: part.error, epochs: part.epochs,
+        batches: .bytes(batches[end - size..<end]))
     }
+    return Array(zip(answers, records))
   }
 }

@@ -11,8 +11,11 @@ protocol ReadRelay: AnyObject {
   /// The caller waits for the source's next answer.
   func isAwaited(_ source: RemoteSource)
   /// A source no longer holds this answer.
-  func passedOn(_ answer: NewswireV1.ConsumeResponse)
+  func passedOn(_ answer: RelayedAnswer)
 }
+
+/// Another broker's answer for one partition. Its plain records stay encoded, and are not part of the response.
+typealias RelayedAnswer = (response: NewswireV1.ConsumeResponse, records: PackedRecords)
 
 /// The relays of one call, by the broker that they read from.
 struct ReadRelays {

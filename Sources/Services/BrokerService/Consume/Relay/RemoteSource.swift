@@ -12,7 +12,7 @@ final class RemoteSource: ConsumeSource {
   private(set) var history: ReadHistory
   /// The maximum size of the next answer.
   private(set) var bytesMax: Int
-  private(set) var answers: [NewswireV1.ConsumeResponse] = []
+  private(set) var answers: [RelayedAnswer] = []
   private(set) var hasAnswered = false
   /// True if the caller has asked for an answer that is not there yet.
   private(set) var isAwaited = false
@@ -41,7 +41,7 @@ final class RemoteSource: ConsumeSource {
     if !answers.isEmpty {
       let answer = answers.removeFirst()
       relay.passedOn(answer)
-      return completion(.answer(answer))
+      return completion(.answer(answer.response, packed: answer.records))
     }
     if let failure { return completion(.failed(failure)) }
     self.bytesMax = bytesMax
@@ -57,8 +57,8 @@ final class RemoteSource: ConsumeSource {
   }
 
   /// Takes an answer from the relay. After the last one, it leaves the relay.
-  func take(_ answer: NewswireV1.ConsumeResponse) {
-    answers.append(answer)
+  func take(_ answer: NewswireV1.ConsumeResponse, _ records: PackedRecords) {
+    answers.append((answer, records))
     hasAnswered = true
     position = .offset(Offset(answer.nextOffset))
     if answer.error == nil { history.follow(answer) }
