@@ -18,6 +18,8 @@ struct BatchMaker {
   /// How much larger the batch might be with another arrival time. A retry must split at the same records.
   private var slackBytes = 0
   private var room: (storage: ByteStorage, offset: Int, count: Int)?
+  /// The room for batches that are going to be compressed. In `memory`, they would stay for as long as the results.
+  private var scratch: ByteStorage?
   private var batches = SmallArray<ByteSlice>.none
   private var headers = SmallArray<RecordBatchHeader>.none
 
@@ -79,9 +81,16 @@ struct BatchMaker {
   private mutating func target(_ size: Int) -> UnsafeMutableRawBufferPointer {
     if let room { return UnsafeMutableRawBufferPointer(start: room.storage.base + room.offset, count: room.count) }
     let count = RecordBatchHeader.byteCount + max(size, min(bytesLeft, configuration.messageBytesMax))
-    let (storage, offset) = memory.room(for: count)
+    let (storage, offset) = configuration.codec == .none ? memory.room(for: count) : (scratch(for: count), 0)
     room = (storage, offset, count)
     return UnsafeMutableRawBufferPointer(start: storage.base + offset, count: count)
+  }
+
+  private mutating func scratch(for count: Int) -> ByteStorage {
+    if let scratch, scratch.capacity >= count { return scratch }
+    let larger = ByteStorage(capacity: count)
+    scratch = larger
+    return larger
   }
 
   /// Closes the current batch.
@@ -125,7 +134,8 @@ extension TopicConfiguration {
 
 extension RecordBatchWriter {
   /// Appends a record of a request that has arrived at `now`. Returns false and changes nothing if it does not fit.
-  mutating func append(_ record: RecordList.Entry, at now: Timestamp, to memory: UnsafeMutableRawBufferPointer) -> Bool {
+  mutating func append(_ record: RecordList.Entry, at now: Timestamp, to memory: UnsafeMutableRawBufferPointer) -> Bool
+  {
     let timestamp = record.timestamp(arrivingAt: now)
     func append(with headers: UnsafeBufferPointer<LentHeader>) -> Bool {
       self.append(key: record.key, value: record.value, lentHeaders: headers, timestamp: timestamp, to: memory)
