@@ -118,6 +118,13 @@ def test_every_call_that_the_protos_promise_is_answered(cluster, role):
                 assert error.code() not in (grpc.StatusCode.INTERNAL, grpc.StatusCode.UNKNOWN), method.full_name
 
 
+def test_a_call_to_the_port_of_another_service_is_told_what_is_served_there(cluster):
+    with pytest.raises(grpc.RpcError) as refused:
+        call(cluster.channel("coordinator"), SERVICES["broker"], broker.DESCRIPTOR.services_by_name["Broker"].methods[0])
+    assert refused.value.code() == grpc.StatusCode.UNIMPLEMENTED
+    assert SERVICES["coordinator"] in refused.value.details() and "internal" not in refused.value.details()
+
+
 def call(channel, service, method):
     path = f"/{service}/{method.name}"
     if method.client_streaming:

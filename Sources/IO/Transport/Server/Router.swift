@@ -17,6 +17,12 @@ public struct Router: Sendable {
   /// The paths of all methods.
   public var paths: [String] { routes.paths }
 
+  /// The services that clients can call, in alphabetical order.
+  var publicServices: [String] {
+    let names = paths.filter { !$0.hasPrefix(Self.internalPrefix) }.compactMap { $0.split(separator: "/").first }
+    return Set(names).sorted().map(String.init)
+  }
+
   /// Adds a unary method that handles encoded messages.
   mutating func add(_ path: String, unary handler: @escaping @Sendable (ServerCall, ByteSlice) -> Void) {
     routes.add(Route(path: path, action: .unary(handler)))

@@ -97,7 +97,10 @@ final class ServerCall {
       return false
     }
     if route == nil {
-      fail(Status(Refusal(.unsupported, "there is no method \(request.pathText) here"), node: connection.facts.node))
+      // Most often, a client has called the port of another service.
+      let services = connection.router.publicServices.joined(separator: ", ")
+      let message = "there is no method \(request.pathText) here; this node serves \(services)"
+      fail(Status(Refusal(.unsupported, message), node: connection.facts.node))
     } else if request.encoding == .unknown {
       let name = headers.text("grpc-encoding") ?? ""
       fail(
