@@ -176,6 +176,10 @@ bench-failover: build ## measure what losing a broker costs, and what replicatio
 bench-forwarding: build ## measure calls through a broker that does not lead (BENCH="--only stream fetch")
 	@"$$(Tests/python-environment)" Tests/Bench/forwarding $(BENCH)
 
+.PHONY: bench-plain
+bench-plain: build ## measure what plain records cost the brokers, beside batches (BENCH="--megabytes 500")
+	@"$$(Tests/python-environment)" Tests/Bench/plain $(BENCH)
+
 .PHONY: bench-reading
 bench-reading: build ## measure replays by a plain gRPC client, in every form (BENCH="--partitions 100")
 	@"$$(Tests/python-environment)" Tests/Bench/reading $(BENCH)
