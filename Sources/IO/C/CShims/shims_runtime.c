@@ -69,6 +69,26 @@ void newswire_flush_thread_cache(void) {
   if (mallctl) mallctl("thread.tcache.flush", NULL, NULL, NULL, 0);
 }
 
+// MALLCTL_ARENAS_ALL, as it stands in names.
+#define ALL_ARENAS "4096"
+
+static size_t allocator_statistic(const char *name) {
+  size_t value = 0, size = sizeof value;
+  return mallctl(name, &value, &size, NULL, 0) == 0 ? value : 0;
+}
+
+newswire_allocator_sizes newswire_allocator_memory(void) {
+  // Statistics stay as they were until a new epoch begins.
+  uint64_t epoch = 1;
+  if (!mallctl || mallctl("epoch", NULL, NULL, &epoch, sizeof epoch) != 0) return (newswire_allocator_sizes){0, 0};
+  size_t freed_pages = allocator_statistic("stats.arenas." ALL_ARENAS ".pdirty");
+  return (newswire_allocator_sizes){allocator_statistic("stats.resident"), freed_pages * allocator_statistic("arenas.page")};
+}
+
+void newswire_purge_allocator(void) {
+  if (mallctl) mallctl("arena." ALL_ARENAS ".purge", NULL, NULL, NULL, 0);
+}
+
 int newswire_allowed_cores(void) {
   cpu_set_t allowed;
   long count = sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : sysconf(_SC_NPROCESSORS_ONLN);

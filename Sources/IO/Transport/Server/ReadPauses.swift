@@ -76,6 +76,7 @@ final class ReadPauses {
 
   private func check() {
     let now = loop.now
+    FreedPages.limit(at: now)
     if reasonAgainstLarge?() == false { reasonAgainstLarge = nil }
     turns.beginRound(at: now)
     // A few at a time, because each has requests waiting in its socket.

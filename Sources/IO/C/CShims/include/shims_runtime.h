@@ -30,6 +30,18 @@ void newswire_name_thread(const char *name);
 /// Gives jemalloc back the freed memory that it keeps for the calling thread. Does nothing with another allocator.
 void newswire_flush_thread_cache(void);
 
+/// The memory that jemalloc holds, and how much of that is in pages that have been freed.
+typedef struct {
+  size_t resident_bytes;
+  size_t freed_bytes;
+} newswire_allocator_sizes;
+
+/// Asks jemalloc for its sizes. They are 0 with another allocator.
+newswire_allocator_sizes newswire_allocator_memory(void);
+
+/// Has jemalloc give its freed pages back to the system. Does nothing with another allocator.
+void newswire_purge_allocator(void);
+
 /// The number of cores that the calling process may run on; at least 1.
 int newswire_allowed_cores(void);
 
