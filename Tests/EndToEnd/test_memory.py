@@ -14,6 +14,7 @@ from Harness.admin import active
 from Harness.cluster import Cluster, hanging, peak_bytes, programs, resident_bytes, status_bytes, until
 from Harness.records import is_written, stream_alone
 from Harness.stubs import broker, types
+from Torture.ailing import AilingDisk
 
 pytestmark = pytest.mark.skipif(programs().name == "debug", reason="what is not optimised takes far more memory")
 
@@ -165,3 +166,18 @@ def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path
             assert list(written) == [requests] * streams
         pid = cluster.pid("broker-1")
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
+
+
+@pytest.mark.parametrize(("partitions", "bytes_max"), [(1000, 260e6), (10_000, 400e6)])
+def test_a_flood_of_keys_for_logs_that_do_not_exist_yet_is_written_in_limited_memory(tmp_path, partitions, bytes_max):
+    """This is among the known limits. But with a task for each waiting write, it took 360 MB and over 800."""
+    records = [types.Record(key=os.urandom(8), value=os.urandom(90)) for _ in range(9000)]
+    messages = [broker.ProduceRequest(topic="written", records=records)] * 2
+    disk = AilingDisk(tmp_path / "broker-1")
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=disk.environment) as cluster:
+        cluster.create_topic("written", partitions)
+        disk.stall(2)
+        with ThreadPoolExecutor(30) as threads:
+            assert list(threads.map(lambda _: stream_alone(cluster, messages), range(30))) == [2] * 30
+        pid = cluster.pid("broker-1")
+        assert peak_bytes(pid) - status_bytes(pid, "RssFile") < bytes_max

@@ -69,6 +69,8 @@ final class BrokerLane {
   let produceSpares = ProduceSpares()
   var replicationSpares = ReplicationSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)
+  private(set) lazy var partBudget = PartBudget(on: loop)
+  let retryTurns = RetryTurns()
   let recordDeletions = RecordDeletions()
   private var awaited = Slots<any AwaitedProduce>()
   /// The small writes of this tick.

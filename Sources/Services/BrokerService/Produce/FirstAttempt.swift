@@ -58,10 +58,19 @@ final class FirstAttempt {
   }
 
   private func goOn(after failure: (any Error)?) {
-    let completion = LoopBound(completion, on: lane.loop)
+    // A leader would keep a numbered write waiting for an earlier one that is behind it in the line.
+    guard !forwarding.isNumbered else { return retry(after: failure) {} }
+    lane.retryTurns.add(for: forwarding.place) { [self] done in retry(after: failure, done) }
+  }
+
+  private func retry(after failure: (any Error)?, _ done: @escaping () -> Void) {
+    let callbacks = LoopBound((completion, done), on: lane.loop)
     Task(executorPreference: lane.loop) { [forwarding] in
       let outcomes = await forwarding.run(after: failure)
-      completion.execute { $0(outcomes) }
+      callbacks.execute { completion, done in
+        done()
+        completion(outcomes)
+      }
     }
   }
 }

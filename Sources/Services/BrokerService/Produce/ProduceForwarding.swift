@@ -32,7 +32,7 @@ struct ProduceForwarding: Sendable {
   var abandoned: Latch?
 
   var place: TopicPartition { topic.place(writes[0].partition) }
-  private var isNumbered: Bool { writes[0].isNumbered }
+  var isNumbered: Bool { writes[0].isNumbered }
 
   /// How long a broker that no longer leads may take to answer.
   var patience: Duration { isNumbered ? .zero : CallRouting.formerNodeMax }

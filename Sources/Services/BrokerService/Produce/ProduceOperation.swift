@@ -51,8 +51,6 @@ final class ProduceOperation {
 
   /// The maximum time a produce request may wait.
   static let timeoutMax = Duration.seconds(30)
-  /// Roughly what a part takes besides its batches, until it is answered.
-  private static let bytesPerPart = 2 << 10
 
   private let lane: BrokerLane
   private let loop: EventLoop
@@ -73,6 +71,10 @@ final class ProduceOperation {
   private var grownBytes = 0
   /// The memory of the batches built from plain records, counted against the receive budget.
   private var packedBytes = 0
+  /// The parts that the lane's budget counts: all but one of those that are expected or unanswered.
+  private var budgetedParts = 0 {
+    didSet { if budgetedParts != oldValue { lane.partBudget.add(budgetedParts - oldValue) } }
+  }
   /// The disks that the caller has been paused for. Thousands of parts may report the same one.
   private var pausedFor: [DiskBacklog] = []
   private var unanswered = 0
@@ -176,15 +178,25 @@ final class ProduceOperation {
         guard allowance.isUsedUp else { throw error }
       }
     }
-    planOffLoop(request, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
+    let load = lane.heavyPlans.hold(request)
+    whenRoom(forParts: request.partsMax(in: topic)) { [self] in
+      planOffLoop(request, load, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
+    }
+  }
+
+  private func whenRoom(forParts count: Int, _ body: @escaping () -> Void) {
+    guard count > 1 else { return body() }
+    lane.partBudget.whenRoom { [self] in
+      if !isAnswered { budgetedParts = count - 1 }
+      body()
+    }
   }
 
   private func planOffLoop(
-    _ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic, at now: Timestamp, keyless: PartitionIndex,
-    isRepacking: Bool
+    _ request: NewswireV1.ProduceRequest, _ load: HeavyPlans.Load, _ topic: ResolvedTopic, at now: Timestamp,
+    keyless: PartitionIndex, isRepacking: Bool
   ) {
     let receivedBytes = request.batches.count
-    let load = lane.heavyPlans.hold(request)
     lane.heavyPlans.add(repacksTo: isRepacking ? topic.configuration.codec : nil, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
@@ -305,10 +317,11 @@ final class ProduceOperation {
   private func beginWrites(_ topic: ResolvedTopic, arePacked: Bool) {
     if let refusal = checkProducers() { return finish(.failure(refusal)) }
     if arePacked {
-      packedBytes = writes.reduce((writes.count - 1) * Self.bytesPerPart) { $0 + $1.sizeInBytes }
+      packedBytes = writes.reduce(0) { $0 + $1.sizeInBytes }
       CallContext.countAsReceived(packedBytes)
     }
     unanswered = writes.count
+    budgetedParts = unanswered - 1
     for index in writes.indices {
       parts.append(
         API.ProducedPartition(
@@ -468,6 +481,7 @@ final class ProduceOperation {
 
   private func answered(_ index: Int) {
     unanswered -= 1
+    budgetedParts = max(0, unanswered - 1)
     if parts.count > 1 { answeredParts.insert(index) }
     if unanswered == 0, let topic { succeed(topic) }
   }
@@ -486,7 +500,7 @@ final class ProduceOperation {
     writes.removeAll(keepingCapacity: writes.count <= 1)
     if grownBytes > 0 { lane.heavyPlans.grownBytes -= grownBytes }
     if packedBytes > 0 { CallContext.countAsReceived(-packedBytes) }
-    (grownBytes, packedBytes) = (0, 0)
+    (grownBytes, packedBytes, budgetedParts) = (0, 0, 0)
     switch result {
     case .success: calls.metrics.produceTime.observe(loop.now - arrived)
     case .failure: calls.metrics.produceRefusals.add()

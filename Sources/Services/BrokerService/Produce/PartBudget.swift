@@ -1,0 +1,38 @@
+internal import Model
+internal import Runtime
+internal import Transport
+
+/// Counts the unanswered parts of a lane's requests for several partitions. Belongs to its loop.
+///
+/// Divided among thousands of partitions, a request takes ten times the memory with which it was let in. So large ones
+/// wait to be divided while there are many parts, or the messages that are still arriving would find no room.
+final class PartBudget {
+  private static let partsMax = 16 << 10
+  /// Roughly what a part takes besides its batches.
+  private static let bytesPerPart = 2 << 10
+
+  private let loop: EventLoop
+  private var partsCount = 0
+  private var waiting = Queue<() -> Void>()
+  private var isScheduled = false
+
+  init(on loop: EventLoop) { self.loop = loop }
+
+  /// Calls `body` in its turn, once there is room for more parts. It must `add` those that it expects.
+  func whenRoom(_ body: @escaping () -> Void) {
+    if waiting.isEmpty, partsCount < Self.partsMax { body() } else { waiting.append(body) }
+  }
+
+  /// Adds to the parts and to the receive budget, or subtracts if negative.
+  func add(_ parts: Int) {
+    partsCount += parts
+    CallContext.countAsReceived(parts * Self.bytesPerPart)
+    guard !waiting.isEmpty, partsCount < Self.partsMax, !isScheduled else { return }
+    // Not in the middle of another request's answer.
+    isScheduled = true
+    loop.schedule(after: .zero) { [self] in
+      isScheduled = false
+      while partsCount < Self.partsMax, let body = waiting.popFirst() { body() }
+    }
+  }
+}
