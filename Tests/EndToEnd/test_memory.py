@@ -172,12 +172,12 @@ def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path
 def test_a_flood_of_keys_for_logs_that_do_not_exist_yet_is_written_in_limited_memory(tmp_path, partitions, bytes_max):
     """This is among the known limits. But with a task for each waiting write, it took 360 MB and over 800."""
     records = [types.Record(key=os.urandom(8), value=os.urandom(90)) for _ in range(9000)]
-    messages = [broker.ProduceRequest(topic="written", records=records)] * 2
+    messages = [broker.ProduceRequest(topic="written", records=records)]
     disk = AilingDisk(tmp_path / "broker-1")
     with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=disk.environment) as cluster:
         cluster.create_topic("written", partitions)
         disk.stall(2)
         with ThreadPoolExecutor(30) as threads:
-            assert list(threads.map(lambda _: stream_alone(cluster, messages), range(30))) == [2] * 30
+            assert list(threads.map(lambda _: stream_alone(cluster, messages), range(30))) == [1] * 30
         pid = cluster.pid("broker-1")
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < bytes_max

@@ -179,7 +179,7 @@ final class ProduceOperation {
       }
     }
     let load = lane.heavyPlans.hold(request)
-    whenRoom(forParts: request.partsMax(in: topic)) { [self] in
+    whenRoom(forParts: request.partsMax(in: topic)) { [self, keyless] in
       planOffLoop(request, load, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
     }
   }
