@@ -38,6 +38,16 @@ def read_answers(cluster, topic, form=types.RECORDS_FORM_STRUCTURED, max_bytes=0
     return list(cluster.broker().Consume(request, timeout=20))
 
 
+def fetch_to_end(client, topic, partitions, **wishes):
+    """Fetches a whole topic. Names all partitions that have more, with another one first each time."""
+    left = [(number, 0) for number in range(partitions)]
+    while left:
+        places = [broker.FetchPartition(topic=topic, partition=number, offset=at) for number, at in left[1:] + left[:1]]
+        parts = client.Fetch(broker.FetchRequest(partitions=places, **wishes), timeout=60).partitions
+        assert not any(part.HasField("error") for part in parts), [part.error for part in parts]
+        left = [(part.partition, part.next_offset) for part in parts if part.next_offset != part.high_watermark]
+
+
 def consume_again(cluster, request, number=1):
     """All answers of a `Consume` call, which is repeated from the start if its connection is lost."""
     return again(lambda *rest, **options: list(cluster.broker(number).Consume(*rest, **options)), request)
