@@ -17,11 +17,11 @@ public struct Router: Sendable {
   /// The paths of all methods.
   public var paths: [String] { routes.paths }
 
-  /// The services that clients can call, in alphabetical order.
-  var publicServices: [String] {
-    let names = paths.filter { !$0.hasPrefix(Self.internalPrefix) }.compactMap { $0.split(separator: "/").first }
-    return Set(names).sorted().map(String.init)
-  }
+  /// The names of the methods' services.
+  var services: Set<String> { Set(paths.compactMap { $0.split(separator: "/").first.map(String.init) }) }
+
+  /// Those that clients can call, in alphabetical order.
+  var publicServices: [String] { services.filter { !"/\($0)".hasPrefix(Self.internalPrefix) }.sorted() }
 
   /// Adds a unary method that handles encoded messages.
   mutating func add(_ path: String, unary handler: @escaping @Sendable (ServerCall, ByteSlice) -> Void) {

@@ -14,8 +14,7 @@ public struct ReflectionService: Sendable {
   /// Adds both versions to the router. Call this last, because it lists only services that are already on the router.
   public func register(on router: inout Router) {
     let own = [GrpcReflectionV1.ServerReflection.serviceName, GrpcReflectionV1Alpha.ServerReflection.serviceName]
-    let routed = router.paths.compactMap { $0.split(separator: "/").first.map(String.init) }
-    let services = Set(routed + own).intersection(index.services).sorted()
+    let services = router.services.union(own).intersection(index.services).sorted()
     router.bidirectional(GrpcReflectionV1.ServerReflection.serverReflectionInfo) { requests, writer, _ in
       for try await request in requests {
         try await writer.write(answer(to: request, services: services))

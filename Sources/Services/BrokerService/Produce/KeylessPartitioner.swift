@@ -42,10 +42,4 @@ struct KeylessPartitioner {
 extension NewswireV1.ProduceRequest {
   /// True if the broker has to choose a partition for some of the records.
   var hasKeyless: Bool { partition == nil && records.withEntries { $0.contains { $0.key == nil } } }
-
-  /// The most partitions that its records can go to.
-  func partsMax(in topic: ResolvedTopic) -> Int {
-    let isDivided = partition == nil && records.withEntries { $0.contains { $0.key != nil } }
-    return isDivided ? min(records.count, topic.partitionCount) : 1
-  }
 }

@@ -1,3 +1,4 @@
+internal import Messages
 internal import Model
 internal import Runtime
 internal import Transport
@@ -34,5 +35,13 @@ final class PartBudget {
       isScheduled = false
       while partsCount < Self.partsMax, let body = waiting.popFirst() { body() }
     }
+  }
+}
+
+extension NewswireV1.ProduceRequest {
+  /// The most partitions that its records can go to.
+  func partsMax(in topic: ResolvedTopic) -> Int {
+    let isDivided = partition == nil && records.withEntries { $0.contains { $0.key != nil } }
+    return isDivided ? min(records.count, topic.partitionCount) : 1
   }
 }
