@@ -84,6 +84,16 @@ public struct ByteSlice: Sendable {
     self.init(storage, count: count)
   }
 
+  /// Consecutive slices of these sizes, without a copy; nil unless they are a division of exactly these bytes.
+  public func divided(into sizes: [Int32]) -> [ByteSlice]? {
+    guard sizes.allSatisfy({ $0 >= 0 }), sizes.reduce(0, { $0 + Int($1) }) == count else { return nil }
+    var end = 0
+    return sizes.map { size in
+      end += Int(size)
+      return self[end - Int(size)..<end]
+    }
+  }
+
   /// True if there are no bytes.
   public var isEmpty: Bool { count == 0 }
 

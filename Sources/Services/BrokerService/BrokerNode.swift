@@ -38,6 +38,7 @@ public final class BrokerNode: NodeService {
     needsCoordinators: true, services: [NewswireV1.Broker.serviceName, NewswireV1.Metadata.serviceName],
     internalServices: [
       ProcessCalls.serviceName: [.coordinator], NewswireInternalV1.Replication.serviceName: [.broker],
+      NewswireInternalV1.Forwarding.serviceName: [.broker],
     ], check: BrokerKeys.check
   ) { try BrokerNode($0) }
 

@@ -92,6 +92,8 @@ public enum NewswireInternalV1 {
     NewswireInternalV1.PartitionAlterationResult.self,
     NewswireInternalV1.AllocateProducerIdsRequest.self,
     NewswireInternalV1.AllocateProducerIdsResponse.self,
+    NewswireInternalV1.ForwardRequest.self,
+    NewswireInternalV1.ForwardResponse.self,
     NewswireInternalV1.RegisterGroupCoordinatorRequest.self,
     NewswireInternalV1.RegisterGroupCoordinatorResponse.self,
     NewswireInternalV1.GroupCoordinatorHeartbeatRequest.self,

@@ -21,14 +21,14 @@ final class Route: Sendable {
 
   let path: String
   let action: Action
-  /// True for a method that only nodes call. The memory that clients hold may be freed only once such calls have got
-  /// through: followers report what they have, and leaders are replaced. So the budgets do not apply to them.
-  let isInternal: Bool
+  /// False for what nodes call on their own behalf. The memory that clients hold may be freed only once such calls have
+  /// got through: followers report what they have, and leaders are replaced.
+  let usesMemoryBudget: Bool
 
-  init(path: String, action: Action) {
+  init(path: String, action: Action, isForClients: Bool = false) {
     self.path = path
     self.action = action
-    isInternal = path.hasPrefix(Router.internalPrefix)
+    usesMemoryBudget = isForClients || !path.hasPrefix(Router.internalPrefix)
   }
 }
 

@@ -29,8 +29,10 @@ public struct Router: Sendable {
   }
 
   /// Adds a streaming method that handles encoded messages.
-  mutating func add(_ path: String, stream open: @escaping @Sendable (ServerCall) -> (any CallReceiver)?) {
-    routes.add(Route(path: path, action: .stream(open)))
+  mutating func add(
+    _ path: String, isForClients: Bool = false, stream open: @escaping @Sendable (ServerCall) -> (any CallReceiver)?
+  ) {
+    routes.add(Route(path: path, action: .stream(open), isForClients: isForClients))
   }
 
   /// Adds a unary method. The handler runs directly on the connection's loop, and either responds immediately or keeps
@@ -48,10 +50,12 @@ public struct Router: Sendable {
 
   /// Adds a method of any kind that uses callbacks on the connection's loop. `open` creates a handler for each call.
   ///
-  /// The handler must check the number of requests itself.
+  /// The handler must check the number of requests itself. An internal method that `isForClients` carries their
+  /// requests, so the memory budgets apply to it.
   public mutating func stream<Q: Message, R: Message>(
-    _ method: Method<Q, R>, _ open: @escaping @Sendable (StreamCall<Q, R>) -> any StreamHandler<Q>
+    _ method: Method<Q, R>, isForClients: Bool = false,
+    _ open: @escaping @Sendable (StreamCall<Q, R>) -> any StreamHandler<Q>
   ) {
-    add(method.path) { call in DecodingReceiver(call, open(StreamCall<Q, R>(call))) }
+    add(method.path, isForClients: isForClients) { call in DecodingReceiver(call, open(StreamCall<Q, R>(call))) }
   }
 }

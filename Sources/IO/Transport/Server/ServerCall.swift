@@ -75,7 +75,7 @@ final class ServerCall {
     setDeadline(request.timeout)
     guard !isAnswered else { return }
     if let authorize = connection.router.authorize, let refusal = authorize(context) { return fail(refusal) }
-    stream.usesMemoryBudget = !route.isInternal
+    stream.usesMemoryBudget = route.usesMemoryBudget
     switch route.action {
     case .unary: phase = .collecting(nil)
     case .stream(let open):

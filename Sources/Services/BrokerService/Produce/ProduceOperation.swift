@@ -23,6 +23,8 @@ final class ProduceOperation {
     case stream(ProduceStream, Int)
     /// An `unordered` request in a stream, with the size of its records.
     case unordered(ProduceStream, bytes: Int)
+    /// One of the writes that another broker has forwarded together, with its index.
+    case forwarded(ForwardStream, Int)
   }
 
   /// One partition's part of a request, on its way to another broker.
@@ -82,6 +84,8 @@ final class ProduceOperation {
   private var answeredParts: Set<Int> = []
   /// The node that has answered, if it is another one.
   private var answeredBy: String?
+  /// Nil until a part is forwarded. It is kept for the others, because the caller's metadata has to be parsed for it.
+  private var origin: SharedOrigin?
   /// Set when the call ends unanswered. Nil unless it has been forwarded.
   private var abandoned: Latch?
   /// For requests in a stream: true while the next request must wait for this one to be dispatched.
@@ -231,6 +235,7 @@ final class ProduceOperation {
     switch caller {
     case .call(let call): !call.isCancelled
     case .stream(let stream, _), .unordered(let stream, _): !stream.isOver
+    case .forwarded(let stream, _): !stream.isOver
     case nil: false
     }
   }
@@ -240,6 +245,7 @@ final class ProduceOperation {
     switch caller {
     case .call(let call): call.context
     case .stream(let stream, _), .unordered(let stream, _): stream.context
+    case .forwarded(let stream, _): stream.context
     case nil: nil
     }
   }
@@ -433,7 +439,8 @@ final class ProduceOperation {
       leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
       stopping: lane.stopping, abandoned: abandoned)
     tickets?[first.index] = window?.enter(first.place, first.producer)
-    FirstAttempt.begin(forwarding, on: lane) { outcomes in
+    origin = origin?.waiting(until: deadline) ?? SharedOrigin(context, until: deadline)
+    lane.firstAttempts.begin(forwarding, from: origin) { outcomes in
       for (part, outcome) in zip(parts, outcomes) { part.operation.forwarded(part.index, outcome) }
     }
   }
@@ -445,7 +452,7 @@ final class ProduceOperation {
       call.onCancel = { _ in latch.set() }
       return latch
     case .stream(let stream, _), .unordered(let stream, _): return stream.ended
-    case nil: return nil
+    case .forwarded, nil: return nil
     }
   }
 
@@ -509,11 +516,12 @@ final class ProduceOperation {
     case .call(let call): calls.answer(call, result, by: answeredBy ?? calls.nodeName)
     case .stream(let stream, let number): stream.answer(number, response(result))
     case .unordered(let stream, let bytes): stream.answerUnordered(response(result), bytes: bytes)
+    case .forwarded(let stream, let index): stream.answer(index, response(result))
     }
     // A request that has expired holds up no others.
     if let tickets = tickets.take() { for ticket in tickets.values { window?.leave(ticket) } }
     tellDispatched(caller)
-    (window, topic) = (nil, nil)
+    (window, topic, origin) = (nil, nil, nil)
     if !answeredParts.isEmpty { answeredParts = [] }
     if !pausedFor.isEmpty { pausedFor = [] }
   }

@@ -1,6 +1,7 @@
 internal import Messages
 internal import Model
 internal import Partition
+internal import Runtime
 
 extension NewswireV1.ProducedPartition {
   /// Says where the records are, unless the caller has not asked for that.
@@ -39,6 +40,11 @@ extension Acks {
     case .none: .none
     }
   }
+}
+
+extension GoogleProtobuf.Duration {
+  /// The timeout for a request that has until `deadline`. It is never zero, which would mean the default.
+  static func left(until deadline: Instant) -> Self { Self(max(deadline - monotonicNow(), .milliseconds(1))) }
 }
 
 extension Refusal {

@@ -75,7 +75,7 @@ final class SharedBatch {
     let forwarding = ProduceForwarding(
       calls: calls, context: origin.context, topic: first.topic, writes: [write], acks: first.acks,
       leaderEpoch: nil, writerEpoch: nil, deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping)
-    FirstAttempt.begin(forwarding, on: lane) { self.forwarded($0[0]) }
+    lane.firstAttempts.begin(forwarding, from: origin) { self.forwarded($0[0]) }
   }
 
   // MARK: Answering
@@ -118,7 +118,7 @@ final class SharedBatch {
   /// forwarded to a new leader, or fit under a limit that has just been lowered.
   private func separate(after refusal: Refusal) {
     guard let records = records.all() else { return refuse(refusal) }
-    let left = GoogleProtobuf.Duration(max(deadline - lane.loop.now, .milliseconds(1)))
+    let left = GoogleProtobuf.Duration.left(until: deadline)
     for (call, share) in shares {
       let request = NewswireV1.ProduceRequest(
         topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire, timeout: left,

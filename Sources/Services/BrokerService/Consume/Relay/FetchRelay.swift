@@ -139,18 +139,15 @@ extension RawMessage {
     do { (response, records) = try NewswireV1.FetchResponse.decode(apart: bytes) } catch {
       throw Refusal(Status(unreadable: error))
     }
-    let batches = response.batches.slice ?? .empty
-    let sizes = response.partitions.map { Int($0.batchesBytes) }
-    guard sizes.count == count, sizes.allSatisfy({ $0 >= 0 }), sizes.reduce(0, +) == batches.count else {
+    let sizes = response.partitions.map(\.batchesBytes)
+    guard sizes.count == count, let batches = response.batches.slice?.divided(into: sizes) else {
       throw Refusal(.internal, "the leader's answer to a fetch does not match the request")
     }
-    var end = 0
-    let answers = zip(response.partitions, sizes).map { part, size in
-      end += size
-      return NewswireV1.ConsumeResponse(
+    let answers = zip(response.partitions, batches).map { part, batches in
+      NewswireV1.ConsumeResponse(
         highWatermark: part.highWatermark, logStartOffset: part.logStartOffset, lastStableOffset: part.lastStableOffset,
         nextOffset: part.nextOffset, leaderEpoch: part.leaderEpoch, error: part.error, epochs: part.epochs,
-        batches: .bytes(batches[end - size..<end]))
+        batches: .bytes(batches))
     }
     return Array(zip(answers, records))
   }

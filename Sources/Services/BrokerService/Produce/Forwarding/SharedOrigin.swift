@@ -15,8 +15,14 @@ struct SharedOrigin {
     metadata = context.metadata
     guard CallRouting.mayForward(metadata) else { return nil }
     self.context = context
-    let deadline = min(context.deadline ?? end, end)
-    deadlines = deadline...deadline
+    deadlines = context.deadlines(until: end)
+  }
+
+  /// The origin of another write of the first call.
+  func waiting(until end: Instant) -> SharedOrigin {
+    var origin = self
+    origin.deadlines = context.deadlines(until: end)
+    return origin
   }
 
   /// The earliest of the calls' deadlines, so that nothing is sent for a caller who has given up.
@@ -30,5 +36,12 @@ struct SharedOrigin {
     }
     deadlines = first...last
     return true
+  }
+}
+
+extension CallContext {
+  fileprivate func deadlines(until end: Instant) -> ClosedRange<Instant> {
+    let deadline = min(deadline ?? end, end)
+    return deadline...deadline
   }
 }

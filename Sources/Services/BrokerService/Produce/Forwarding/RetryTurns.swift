@@ -1,16 +1,14 @@
 internal import Model
+internal import Runtime
 
 /// Limits the tasks that wait for partitions' leaders and retry writes. Belongs to a loop.
 ///
 /// Such a task takes 9 KB, and every request for a thousand partitions that have no leader yet would start a thousand.
 /// Beyond the limit, a partition has one at a time, so that writes wait only for others that are in the same plight.
 final class RetryTurns {
-  /// A job. It calls `done` once, and not before it has returned.
-  typealias Job = (_ done: @escaping () -> Void) -> Void
-
   private struct Line {
     var runningCount = 0
-    var waiting = Queue<Job>()
+    var waiting = Queue<Turns.Job>()
   }
 
   private let runningMax: Int
@@ -19,8 +17,8 @@ final class RetryTurns {
 
   init(runningMax: Int = 2048) { self.runningMax = runningMax }
 
-  /// Starts `job` in its turn, which may be now.
-  func add(for place: TopicPartition, _ job: @escaping Job) {
+  /// Starts `job` in its turn, which may be now. It must not call `done` before it has returned.
+  func add(for place: TopicPartition, _ job: @escaping Turns.Job) {
     lines[place, default: Line()].waiting.append(job)
     startNext(for: place)
   }

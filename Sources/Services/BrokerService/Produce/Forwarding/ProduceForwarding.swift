@@ -33,11 +33,12 @@ struct ProduceForwarding: Sendable {
 
   var place: TopicPartition { topic.place(writes[0].partition) }
   var isNumbered: Bool { writes[0].isNumbered }
+  var sizeInBytes: Int { writes.reduce(0) { $0 + $1.sizeInBytes } }
 
   /// How long a broker that no longer leads may take to answer.
   var patience: Duration { isNumbered ? .zero : CallRouting.formerNodeMax }
 
-  /// Returns the outcome of each write. `failure` is that of a `FirstAttempt`.
+  /// Returns the outcome of each write. `failure` is that of a `ForwardCall`.
   func run(after failure: (any Error)? = nil) async -> [Outcome] {
     do throws(Refusal) {
       // After the deadline, the stream's next writes may be on their way.
@@ -101,7 +102,7 @@ struct ProduceForwarding: Sendable {
   }
 
   /// What the leader has written, and its name.
-  func answer(
+  private func answer(
     in response: Response<NewswireV1.ProduceResponse>
   ) throws(Refusal) -> (NewswireV1.ProducedPartition, String) {
     guard let part = response.message.partitions.first else {
@@ -152,10 +153,9 @@ struct ProduceForwarding: Sendable {
     return (part, calls.nodeName)
   }
 
-  func request() -> NewswireV1.ProduceRequest {
-    let left = GoogleProtobuf.Duration(max(deadline - monotonicNow(), .milliseconds(1)))
-    return NewswireV1.ProduceRequest(
-      topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire, timeout: left,
+  private func request() -> NewswireV1.ProduceRequest {
+    NewswireV1.ProduceRequest(
+      topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire, timeout: .left(until: deadline),
       leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
   }
 }

@@ -1,0 +1,62 @@
+internal import ClusterMetadata
+internal import Model
+internal import Node
+internal import Runtime
+internal import Transport
+
+/// Sends writes to their partitions' leaders. Belongs to a lane.
+///
+/// What one client has for one leader in a tick goes in one `ForwardCall`. That nearly always works, and the tasks with
+/// which `ProduceForwarding` waits and retries cost more than the call. So they are started only if it fails.
+final class FirstAttempts: DeferredWork {
+  private unowned let lane: BrokerLane
+  private let retryTurns = RetryTurns()
+  /// The calls of this tick, in order.
+  private var calls: [ForwardCall] = []
+  /// Those that take more writes.
+  private var open: [ForwardCall.Terms: ForwardCall] = [:]
+
+  init(_ lane: BrokerLane) { self.lane = lane }
+
+  /// Calls `completion` with the outcome of each write, on the lane's loop and never before this function returns.
+  /// `origin` is nil if the call may not be forwarded.
+  func begin(
+    _ forwarding: ProduceForwarding, from origin: SharedOrigin?,
+    completion: @escaping ([ProduceForwarding.Outcome]) -> Void
+  ) {
+    let write = ForwardCall.Write(forwarding: forwarding, completion: completion)
+    guard let origin, let leader = lane.image.partition(forwarding.place)?.leader, leader != forwarding.calls.id else {
+      return retry(write, after: nil)
+    }
+    let terms = ForwardCall.Terms(forwarding, to: leader)
+    if open[terms]?.add(write, from: origin) == true { return }
+    if calls.isEmpty { lane.loop.finishLater(self) }
+    let call = ForwardCall(write, from: origin, terms, on: lane)
+    calls.append(call)
+    open[terms] = call
+  }
+
+  func finishDeferred() {
+    let ready = calls
+    (calls, open) = ([], [:])
+    for call in ready { call.send() }
+  }
+
+  /// Goes on with a write whose first attempt has ended with `failure`, or was not made.
+  func retry(_ write: ForwardCall.Write, after failure: (any Error)?) {
+    // A leader would keep a numbered write waiting for an earlier one that is behind it in the line.
+    guard !write.forwarding.isNumbered else { return startTask(for: write, after: failure) {} }
+    retryTurns.add(for: write.forwarding.place) { [self] done in startTask(for: write, after: failure, done) }
+  }
+
+  private func startTask(for write: ForwardCall.Write, after failure: (any Error)?, _ done: @escaping () -> Void) {
+    let callbacks = LoopBound((write.completion, done), on: lane.loop)
+    Task(executorPreference: lane.loop) { [forwarding = write.forwarding] in
+      let outcomes = await forwarding.run(after: failure)
+      callbacks.execute { completion, done in
+        done()
+        completion(outcomes)
+      }
+    }
+  }
+}
