@@ -14,7 +14,7 @@ from Harness.kafka import Record, encode
 
 PROTOS = stubs.ROOT / "Protos"
 stubs.generate(
-    [PROTOS / f"newswire/internal/v1/{name}.proto" for name in ("replication", "broker_lifecycle")], [PROTOS]
+    [PROTOS / f"newswire/internal/v1/{name}.proto" for name in ("replication", "broker_lifecycle", "forwarding")], [PROTOS]
 )
 
 

@@ -21,6 +21,7 @@ INTERNAL = [
     ("coordinator", "/newswire.internal.v1.GroupLifecycle/GroupCoordinatorHeartbeat"),
     ("coordinator", "/newswire.internal.v1.MetadataFeed/WatchMetadata"),
     ("broker", "/newswire.internal.v1.Replication/Replicate"),
+    ("broker", "/newswire.internal.v1.Forwarding/Forward"),
 ]
 # Calls that are not answered there, or not yet.
 NOT_HERE = [

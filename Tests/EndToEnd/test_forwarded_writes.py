@@ -1,0 +1,217 @@
+"""Writes for many partitions share a call to their leader, and each still has an outcome of its own."""
+
+import itertools
+import signal
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+import pytest
+from google.rpc import error_details_pb2, status_pb2
+
+from EndToEnd.replicating import FakeBroker, channel, module, node_identity
+from Harness import kafka, stubs
+from Harness.admin import active, command, partitions
+from Harness.cluster import Cluster, hanging, until
+from Harness.stubs import broker, types
+
+forwarding = module("forwarding_pb2")
+forwarding_grpc = module("forwarding_pb2_grpc")
+
+FAKE = 9
+BATCH = kafka.encode([kafka.Record(b"a record")])
+
+
+class FakeLeader(FakeBroker, forwarding_grpc.ForwardingServicer, stubs.broker_grpc.BrokerServicer):
+    """Answers `Forward` as its `script` says, takes every `Produce`, and keeps the requests of both."""
+
+    def __init__(self, cluster):
+        super().__init__(cluster, FAKE)
+        forwarding_grpc.add_ForwardingServicer_to_server(self, self.server)
+        stubs.broker_grpc.add_BrokerServicer_to_server(self, self.server)
+        self.expect(everything)
+
+    def expect(self, script):
+        self.script, self.together, self.alone = script, [], []
+
+    def Forward(self, request, context):
+        self.together.append((request, dict(context.invocation_metadata())))
+        return self.script(request, context)
+
+    def Produce(self, request, context):
+        self.alone.append(request.partition)
+        return broker.ProduceResponse(partitions=[written(request.partition)])
+
+
+def written(partition):
+    return broker.ProducedPartition(partition=partition, base_offset=100 + partition)
+
+
+def answer(request, *indexes):
+    return forwarding.ForwardResponse(indexes=indexes, outcomes=[written(request.partitions[n]) for n in indexes])
+
+
+def everything(request, _):
+    yield answer(request, *reversed(range(len(request.partitions))))
+
+
+def keyed(topic, count=100, **fields):
+    return broker.ProduceRequest(topic=topic, records=[types.Record(key=b"%d" % n) for n in range(count)], **fields)
+
+
+def outcomes(parts):
+    return [part.error.reason or part.base_offset for part in parts]
+
+
+@pytest.fixture(scope="module")
+def pair(tmp_path_factory):
+    with Cluster(tmp_path_factory.mktemp("forwarded"), "--brokers", "1") as cluster, FakeLeader(cluster) as leader:
+        cluster.create_topic("far", 3, on=[FAKE])
+        yield cluster, leader
+
+
+def test_a_leader_gets_one_call_for_up_to_1024_partitions(pair, name):
+    cluster, leader = pair
+    cluster.create_topic(name, 1100, on=[FAKE])
+    leader.expect(everything)
+    parts = cluster.broker().Produce(keyed(name, 20_000), timeout=30).partitions
+    assert outcomes(parts) == list(range(100, 1200))
+    assert sorted(len(request.partitions) for request, _ in leader.together) == [76, 1024]
+
+
+def test_a_write_that_the_leader_holds_leaves_no_doubt_about_the_others(pair):
+    def holding(request, context):
+        yield answer(request, 0, 2)
+        until("the call is given up", lambda: not context.is_active())
+
+    cluster, leader = pair
+    leader.expect(holding)
+    parts = cluster.broker().Produce(keyed("far", timeout=dict(seconds=1)), timeout=30).partitions
+    assert (outcomes(parts), leader.alone) == ([100, "OUTCOME_UNKNOWN", 102], [])
+
+
+def test_only_a_write_that_was_turned_back_is_sent_again(pair):
+    def turning_back(request, _):
+        refusals = [dict(error=dict(reason=reason)) for reason in ("NOT_LEADER", "MESSAGE_TOO_LARGE")]
+        yield forwarding.ForwardResponse(indexes=[1, 2], outcomes=refusals)
+        yield answer(request, 0)
+
+    cluster, leader = pair
+    leader.expect(turning_back)
+    parts = cluster.broker().Produce(keyed("far"), timeout=30).partitions
+    assert (outcomes(parts), leader.alone) == ([100, 101, "MESSAGE_TOO_LARGE"], [1])
+
+
+@pytest.mark.parametrize("then", ["ends", "breaks off", 0, 3, -1])
+def test_writes_without_a_proper_answer_are_in_doubt_and_not_sent_again(pair, then):
+    def failing(request, context):
+        yield answer(request, 0)
+        if then == "breaks off":
+            context.abort(grpc.StatusCode.UNAVAILABLE, "gone")
+        elif then != "ends":
+            yield forwarding.ForwardResponse(indexes=[then, 1], outcomes=[written(0), written(1)])
+
+    cluster, leader = pair
+    leader.expect(failing)
+    parts = cluster.broker().Produce(keyed("far"), timeout=30).partitions
+    assert (outcomes(parts), leader.alone) == ([100, "OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN"], [])
+
+
+@pytest.mark.parametrize("reason", ["UNSUPPORTED", "RESOURCE_EXHAUSTED"], ids=["older", "busy"])
+def test_a_leader_that_refuses_the_call_gets_each_write_alone(pair, reason):
+    def refusing(_, context):
+        status = status_pb2.Status()
+        status.details.add().Pack(error_details_pb2.ErrorInfo(reason=reason, domain="newswire"))
+        context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+        context.abort(grpc.StatusCode.UNIMPLEMENTED, "no")
+
+    cluster, leader = pair
+    leader.expect(refusing)
+    parts = cluster.broker().Produce(keyed("far"), timeout=30).partitions
+    assert (outcomes(parts), sorted(leader.alone)) == ([100, 101, 102], [0, 1, 2])
+
+
+def test_calls_share_one_to_the_leader_only_if_their_metadata_is_equal(pair):
+    cluster, leader = pair
+    leader.expect(everything)
+    stub = cluster.broker()
+    stub.Produce(keyed("far"), timeout=30)
+    leader.expect(everything)
+    requests = [broker.ProduceRequest(topic="far", partition=n, batches=BATCH) for n in range(3)]
+    with hanging(cluster.pid("broker-1")):
+        calls = [stub.Produce.future(each, timeout=30, metadata=[("tag", tag)]) for each, tag in zip(requests, "aab")]
+        time.sleep(0.5)
+    assert [outcomes(call.result().partitions) for call in calls] == [[100], [101], [102]]
+    tags = {partition: headers["tag"] for request, headers in leader.together for partition in request.partitions}
+    assert tags == {0: "a", 1: "a", 2: "b"}
+
+
+@pytest.fixture
+def forward(pair, name):
+    """Calls the real broker as another one would, for a topic of two partitions."""
+    cluster, _ = pair
+    topic_id = cluster.create_topic(name, 2, on=[1]).topic_id
+    cluster.broker().Produce(keyed(name, 1, partition=0), timeout=30)
+    cluster.broker().Produce(keyed(name, 1, partition=1), timeout=30)
+    with channel(cluster, node_identity(cluster, "broker", FAKE)) as connection:
+        stub = forwarding_grpc.ForwardingStub(connection)
+        yield lambda **fields: list(stub.Forward(forwarding.ForwardRequest(topic_id=topic_id, **fields), timeout=30))
+
+
+def test_a_bad_write_fails_alone_at_the_leader(forward):
+    writes = [(0, BATCH), (1, BATCH[:-1] + b"?"), (2, BATCH), (1, b""), (0, BATCH)]
+    responses = forward(
+        partitions=[partition for partition, _ in writes], batches_bytes=[len(batch) for _, batch in writes],
+        batches=b"".join(batch for _, batch in writes),
+    )  # fmt: skip
+    told = {index: outcome for each in responses for index, outcome in zip(each.indexes, outcomes(each.outcomes))}
+    assert told == {0: 1, 1: "CORRUPT_RECORD_BATCH", 2: "PARTITION_OUT_OF_RANGE", 3: "INVALID_REQUEST", 4: 2}
+
+
+def test_a_request_whose_sizes_do_not_add_up_is_refused_whole(forward):
+    size = len(BATCH)
+    wrong = [([], []), ([0, 1], [size]), ([0], [size - 1]), ([0, 1], [size + 1, -1]), ([0] * 1025, [size] + [0] * 1024)]
+    for numbers, sizes in wrong:
+        with pytest.raises(grpc.RpcError) as caught:
+            forward(partitions=numbers, batches_bytes=sizes, batches=BATCH if numbers else b"")
+        assert stubs.wrong_fields(caught.value) == ["batches_bytes"]
+    assert outcomes(forward(partitions=[0], batches_bytes=[size], batches=BATCH)[0].outcomes) == [1]
+
+
+def test_a_stream_with_keys_is_written_once_and_in_order_while_leaders_move_hang_and_die(tmp_path):
+    def requests():
+        for first in itertools.takewhile(lambda _: not done.wait(0.005), itertools.count(step=50)):
+            records = [types.Record(key=b"%d" % n, value=b"%d" % n) for n in range(first, first + 50)]
+            yield broker.ProduceRequest(topic="t", correlation_id=first, records=records)
+
+    def leaders():
+        return {each.leader_id for each in partitions(cluster, "t")}
+
+    done = threading.Event()
+    with Cluster(tmp_path, "--brokers", "3") as cluster, ThreadPoolExecutor() as pool:
+        until("three brokers", lambda: len(active(cluster)) == 3)
+        cluster.create_topic("t", 12, 3)
+        writing = pool.submit(lambda: list(cluster.broker(1).ProduceStream(requests(), timeout=150)))
+        try:
+            for number, replicas in enumerate(itertools.permutations("123")):
+                command(cluster, "partitions", "reassign", f"t:{number}={','.join(replicas)}")
+                command(cluster, "partitions", "elect", "t")
+            with hanging(cluster.pid("broker-3")):
+                until("it leads nothing", lambda: 3 not in leaders())
+                time.sleep(1.5)
+            until("it is back", lambda: all(len(each.in_sync_replicas) == 3 for each in partitions(cluster, "t")))
+            cluster.restart("broker-2", signal.SIGKILL)
+        finally:
+            done.set()
+        parts = [(each.correlation_id, part) for each in writing.result() for part in each.partitions]
+        reading = broker.ConsumeRequest(partitions=[dict(topic="t")], until_end=True)
+        logs = {number: [] for number in range(12)}
+        for each in cluster.broker(1).Consume(reading, timeout=60):
+            logs[each.partition] += [int(record.value) for record in each.records]
+    assert all(log == sorted(set(log)) for log in logs.values())
+    acknowledged = [(first, part) for first, part in parts if not part.error.reason]
+    for first, part in acknowledged:
+        found = logs[part.partition][part.base_offset :][: part.record_count]
+        assert found == [first + index for index in part.record_indexes]
+    assert len(acknowledged) > 0.9 * len(parts) > 1000
