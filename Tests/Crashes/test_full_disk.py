@@ -244,12 +244,12 @@ def test_records_can_be_deleted_again_and_again_while_a_producer_keeps_the_disk_
     def delete(offset):
         wanted = broker.DeleteRecordsPartition(topic="orders", partition=0, before_offset=offset)
         answer = cluster.broker().DeleteRecords(broker.DeleteRecordsRequest(partitions=[wanted]), timeout=30)
-        return not answer.partitions[0].HasField("error")
+        return answer.partitions[0].error.message or answer.partitions[0].log_start_offset
 
     with kept_full(cluster, topic, count) as wait_until_full:
         for offset in range(20, 220, 20):
             wait_until_full()
-            until("a deletion", lambda offset=offset: delete(offset), 5)
+            assert delete(offset) == offset
             until("the whole reserve", lambda: size_of([reserve]) == 1 << 20, 5)
 
 

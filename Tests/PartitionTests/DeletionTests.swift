@@ -103,7 +103,7 @@ struct DeletionTests {
     #expect(bench.holds(3, 10, from: 4).deleted == [[7, 4]])
   }
 
-  @Test("whoever waits is told when the leadership ends, the log fails, its disk is full, or the time is over")
+  @Test("whoever waits is told when the leadership ends, the log fails, the records are lost, or the time is over")
   func refusals() throws {
     var bench = try leader()
     _ = bench.delete(7, before: 4)
@@ -115,7 +115,7 @@ struct DeletionTests {
 
     bench = try leader()
     _ = bench.delete(7, before: 4)
-    #expect(bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), bench.partition.log)).refusals == [.diskFull])
+    #expect(bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(3, 3, 3))).refusals == [.diskFull])
 
     bench = try leader()
     _ = bench.delete(7, before: 4)
@@ -123,6 +123,32 @@ struct DeletionTests {
     #expect(bench.handle(.timeElapsed).refusals == [])
     bench.instant = bench.instant + .milliseconds(1)
     #expect(bench.handle(.timeElapsed).refusals == [.deadlineExceeded])
+  }
+
+  @Test("a deletion outlasts a write that finds the disk full, and is tried until the log has taken it")
+  func fullDisk() throws {
+    var bench = try Bench()
+    _ = bench.lead(isr: [1], replicas: 1)
+    _ = try bench.produce(1, [10])
+    _ = bench.sync()
+    _ = bench.delete(7, before: 4)
+    #expect(bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), bench.partition.log)).refusals == [])
+    #expect(bench.partition.needsTicks)
+    #expect(bench.handle(.timeElapsed) == [.moveLogStart(to: Offset(4))])
+    #expect(bench.begin(at: 4, settled: 4).deleted == [[7, 4]])
+    #expect(!bench.partition.needsTicks)
+  }
+
+  @Test("a deletion that takes too long names who is late", arguments: [(0, "disk of broker 1"), (4, "in-sync")])
+  func late(settled: Int64, culprit: String) throws {
+    var bench = try leader()
+    _ = bench.delete(7, before: 4)
+    _ = bench.begin(at: 4, settled: settled)
+    bench.instant = bench.instant + .seconds(21)
+    let messages = bench.handle(.timeElapsed).compactMap {
+      if case .refuse(_, let why) = $0 { why.message } else { nil }
+    }
+    #expect(messages.map { $0.contains(culprit) } == [true])
   }
 
   @Test("only the leader deletes")

@@ -46,10 +46,15 @@ extension Partition {
 
   mutating func giveUpLateDeletions(at now: Instant, into effects: inout [PartitionEffect]) {
     guard case .leader(let leadership) = role, leadership.hasDeletions else { return }
-    let refusal = Refusal(
+    let settled = log.settledStartOffset
+    func isLate(_ deletion: WaitingDeletion) -> Bool { now - deletion.since > Self.deletionTimeout }
+    let unrecorded = Refusal(
+      .deadlineExceeded, "the disk of broker \(broker) has not recorded the deletion in \(name): it is full, or hangs")
+    refuseDeletions(unrecorded, into: &effects) { isLate($0) && $0.before > settled }
+    let unconfirmed = Refusal(
       .deadlineExceeded,
       "the records of \(name) are deleted here, but not all in-sync replicas have confirmed that; try again")
-    refuseDeletions(refusal, into: &effects) { now - $0.since > Self.deletionTimeout }
+    refuseDeletions(unconfirmed, into: &effects, where: isLate)
   }
 
   mutating func refuseDeletions(

@@ -123,6 +123,9 @@ public struct Leadership: Sendable {
   /// True if deletions wait for their confirmation.
   var hasDeletions: Bool { !deletions.isEmpty }
 
+  /// Where the waiting deletions want the log to start.
+  var askedLogStart: Offset { deletions.reduce(.zero) { max($0, $1.before) } }
+
   /// Releases the memory of the waiting list when it is empty.
   mutating func rest() { if waiting.isEmpty { waiting = [] } }
 

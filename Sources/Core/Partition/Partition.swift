@@ -126,10 +126,13 @@ public struct Partition: Sendable {
   /// True if the log would start earlier than it should after a power failure.
   public var hasUnsettledStart: Bool { log.settledStartOffset < wantedLogStart }
 
-  /// A follower's log may have refused to move its start while it waited for disk space.
+  /// The log may have refused to move its start while it waited for disk space.
   var wantedLogStart: Offset {
-    guard case .follower(let following) = role else { return log.logStartOffset }
-    return max(log.logStartOffset, following.askedLogStart)
+    switch role {
+    case .leader(let leadership): max(log.logStartOffset, leadership.askedLogStart)
+    case .follower(let following): max(log.logStartOffset, following.askedLogStart)
+    case .leaderless, .failed: log.logStartOffset
+    }
   }
 
   /// Frees memory that only a busy replica needs.
@@ -297,7 +300,8 @@ public struct Partition: Sendable {
       leadership.cut(to: ends.logEndOffset)
       role = .leader(leadership)
     }
-    refuseDeletions(refusal, into: &effects) { $0.before > ends.settledStartOffset }
+    // The others are tried again, as they are what makes room.
+    refuseDeletions(refusal, into: &effects) { $0.before > ends.logEndOffset }
     logAdvanced(ends, into: &effects)
     // The discarded batches must be fetched again, but not immediately, because the disk is full. An answer to an earlier
     // question would no longer be about this log.
