@@ -177,22 +177,21 @@ private struct Cursor {
   var position: UnsafeMutableRawPointer
 
   mutating func write(_ record: Newswire__V1__Record) {
-    let (key, value) = (record.keyBytes, record.valueBytes)
+    let (start, key, value) = (position, record.keyBytes, record.valueBytes)
+    position += RecordList.Entry.overheadBytes
+    write(key)
+    write(value)
+    for case let header? in record.allHeaders { write(header.pointee) }
     let head = RecordList.Entry.Head(
       offset: record.offset, timestampMs: record.timestamp_ms, lengths: Lengths(key, value),
-      headersCount: Int32(record.n_headers), byteCount: Int32(record.listedBytes))
-    write(head, key, value)
-    for case let header? in record.allHeaders {
-      let (key, value) = (header.pointee.keyBytes, header.pointee.valueBytes)
-      write(Lengths(key, value), key, value)
-    }
+      headersCount: Int32(record.n_headers), byteCount: Int32(position - start))
+    start.storeBytes(of: head, as: RecordList.Entry.Head.self)
   }
 
-  private mutating func write<Head: BitwiseCopyable>(
-    _ head: Head, _ key: UnsafeRawBufferPointer?, _ value: UnsafeRawBufferPointer?
-  ) {
-    position.storeBytes(of: head, as: Head.self)
-    position += MemoryLayout<Head>.size
+  private mutating func write(_ header: Newswire__V1__Header) {
+    let (key, value) = (header.keyBytes, header.valueBytes)
+    position.storeBytes(of: Lengths(key, value), as: Lengths.self)
+    position += RecordList.Headers.overheadBytes
     write(key)
     write(value)
   }
