@@ -15,6 +15,7 @@ from Harness import kafka, stubs
 from Harness.admin import active, command, partitions
 from Harness.cluster import Cluster, hanging, until
 from Harness.stubs import broker, types
+from Torture.ailing import AilingDisk
 
 forwarding = module("forwarding_pb2")
 forwarding_grpc = module("forwarding_pb2_grpc")
@@ -177,6 +178,22 @@ def test_a_request_whose_sizes_do_not_add_up_is_refused_whole(forward):
             forward(partitions=numbers, batches_bytes=sizes, batches=BATCH if numbers else b"")
         assert stubs.wrong_fields(caught.value) == ["batches_bytes"]
     assert outcomes(forward(partitions=[0], batches_bytes=[size], batches=BATCH)[0].outcomes) == [1]
+
+
+def test_forwarded_writes_count_towards_the_budget_although_a_node_sends_them(tmp_path):
+    disk = AilingDisk(tmp_path / "broker-1")
+    batch = kafka.encode([kafka.Record(bytes(1_000_000))])
+    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "16MiB", **disk.environment}
+    with Cluster(tmp_path, "--brokers", "1", environment=environment) as cluster:
+        topic_id = cluster.create_topic("t").topic_id
+        cluster.broker().Produce(keyed("t"), timeout=30)
+        request = forwarding.ForwardRequest(topic_id=topic_id, partitions=[0], batches_bytes=[len(batch)], batches=batch)
+        with channel(cluster, node_identity(cluster, "broker", FAKE)) as connection:
+            disk.stall(2)
+            calls = [forwarding_grpc.ForwardingStub(connection).Forward(request, timeout=30) for _ in range(30)]
+            with ThreadPoolExecutor(len(calls)) as pool:
+                errors = [each.exception() for each in [pool.submit(list, call) for call in calls]]
+    assert {error and stubs.reason(error) for error in errors} == {None, "RESOURCE_EXHAUSTED"}
 
 
 def test_a_stream_with_keys_is_written_once_and_in_order_while_leaders_move_hang_and_die(tmp_path):

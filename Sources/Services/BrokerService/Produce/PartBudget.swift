@@ -24,10 +24,14 @@ final class PartBudget {
     if waiting.isEmpty, partsCount < Self.partsMax { body() } else { waiting.append(body) }
   }
 
+  /// Adds to the receive budget alone, or subtracts if negative. That is for the parts that other brokers forward, which
+  /// do not wait for room, and so could keep this broker's own clients from ever finding any.
+  static func countMemory(ofParts parts: Int) { CallContext.countAsReceived(parts * bytesPerPart) }
+
   /// Adds to the parts and to the receive budget, or subtracts if negative.
   func add(_ parts: Int) {
     partsCount += parts
-    CallContext.countAsReceived(parts * Self.bytesPerPart)
+    Self.countMemory(ofParts: parts)
     guard !waiting.isEmpty, partsCount < Self.partsMax, !isScheduled else { return }
     // Not in the middle of another request's answer.
     isScheduled = true

@@ -37,7 +37,7 @@ final class ForwardStream: StreamHandler, DeferredWork {
       return finish(Status(Refusal(.invalidRequest, message, field: "batches_bytes"), node: calls.nodeName))
     }
     unanswered = batches.count
-    lane.partBudget.add(batches.count)
+    PartBudget.countMemory(ofParts: batches.count)
     if request.batches.count >= Self.confirmedBytesMin { call.sendHeaders() }
     var write = NewswireV1.ProduceRequest(
       topicID: request.topicID, acks: request.acks, timeout: request.timeout, leaderEpoch: request.leaderEpoch)
@@ -55,7 +55,7 @@ final class ForwardStream: StreamHandler, DeferredWork {
   /// Takes the response to the write at `index`.
   func answer(_ index: Int, _ response: NewswireV1.ProduceResponse) {
     unanswered? -= 1
-    lane.partBudget.add(-1)
+    PartBudget.countMemory(ofParts: -1)
     guard !isOver else { return }
     unsent.indexes.append(Int32(index))
     unsent.outcomes.append(response.partitions.first ?? NewswireV1.ProducedPartition(error: response.error))
