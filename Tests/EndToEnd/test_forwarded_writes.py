@@ -104,7 +104,26 @@ def test_only_a_write_that_was_turned_back_is_sent_again(pair):
     assert (outcomes(parts), leader.alone) == ([100, 101, "MESSAGE_TOO_LARGE"], [1])
 
 
-@pytest.mark.parametrize("then", ["ends", "breaks off", 0, 3, -1])
+def test_a_partition_that_moves_does_not_take_the_others_of_its_call_with_it(pair, name):
+    def waiting(request, _):
+        assert moved.wait(30)
+        yield answer(request, 0, 1)
+
+    cluster, leader = pair
+    moved = threading.Event()
+    cluster.create_topic(name, 2, on=[FAKE, 1])
+    leader.expect(waiting)
+    call = cluster.broker().Produce.future(keyed(name), timeout=30)
+    until("the call", lambda: leader.together)
+    command(cluster, "partitions", "reassign", f"{name}:0=1,{FAKE}")
+    command(cluster, "partitions", "elect", name)
+    until("a new leader", lambda: partitions(cluster, name)[0].leader_id == 1)
+    time.sleep(2)
+    moved.set()
+    assert outcomes(call.result().partitions) == ["OUTCOME_UNKNOWN", 101]
+
+
+@pytest.mark.parametrize("then", ["ends", "breaks off", 3, -1])
 def test_writes_without_a_proper_answer_are_in_doubt_and_not_sent_again(pair, then):
     def failing(request, context):
         yield answer(request, 0)

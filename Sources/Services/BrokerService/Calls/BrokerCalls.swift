@@ -48,8 +48,7 @@ final class BrokerCalls: Sendable {
   func register(on router: inout Router) {
     router.unary(API.Broker.produce) { [self] request, call in produce(request, call) }
     router.stream(API.Broker.produceStream) { [self] call in ProduceStream(call, self) }
-    router.stream(NewswireInternalV1.Forwarding.forward, isForClients: true) { [self] call in ForwardStream(call, self)
-    }
+    router.stream(NewswireInternalV1.Forwarding.forward, isForClients: true) { [self] in ForwardStream($0, self) }
     router.stream(API.Broker.consume) { [self] call in ConsumeStream(call, self) }
     router.unary(API.Broker.fetch) { [self] request, call in FetchOperation(call, self).start(request) }
     router.unary(API.Broker.listOffsets) { [self] request, context in try await listOffsets(request, context) }

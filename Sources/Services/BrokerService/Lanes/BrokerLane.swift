@@ -70,7 +70,7 @@ final class BrokerLane {
   var replicationSpares = ReplicationSpares()
   private(set) lazy var heavyPlans = HeavyPlans(on: loop)
   private(set) lazy var partBudget = PartBudget(on: loop)
-  private(set) lazy var firstAttempts = FirstAttempts(self)
+  private(set) lazy var forwarder = Forwarder(self)
   let recordDeletions = RecordDeletions()
   private var awaited = Slots<any AwaitedProduce>()
   /// The small writes of this tick.

@@ -439,8 +439,8 @@ final class ProduceOperation {
       leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
       stopping: lane.stopping, abandoned: abandoned)
     tickets?[first.index] = window?.enter(first.place, first.producer)
-    origin = origin?.waiting(until: deadline) ?? SharedOrigin(context, until: deadline)
-    lane.firstAttempts.begin(forwarding, from: origin) { outcomes in
+    origin = origin?.with(deadline: deadline) ?? SharedOrigin(context, until: deadline)
+    lane.forwarder.begin(forwarding, from: origin) { outcomes in
       for (part, outcome) in zip(parts, outcomes) { part.operation.forwarded(part.index, outcome) }
     }
   }

@@ -75,7 +75,7 @@ final class SharedBatch {
     let forwarding = ProduceForwarding(
       calls: calls, context: origin.context, topic: first.topic, writes: [write], acks: first.acks,
       leaderEpoch: nil, writerEpoch: nil, deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping)
-    lane.firstAttempts.begin(forwarding, from: origin) { self.forwarded($0[0]) }
+    lane.forwarder.begin(forwarding, from: origin) { self.forwarded($0[0]) }
   }
 
   // MARK: Answering

@@ -14,53 +14,50 @@ final class ForwardCall: ClientStreamHandler {
     let completion: ([ProduceForwarding.Outcome]) -> Void
   }
 
-  /// What the writes of a call have in common, besides their origin.
-  struct Terms: Hashable {
-    let leader: BrokerID
-    let topic: TopicID
+  /// What the writes of a call have in common, besides their origin, topic and leader.
+  private struct Terms: Equatable {
     let acks: Acks
     let leaderEpoch: Int32?
-    /// Giving up a call at once is harmless only for writes that can be sent again.
-    let isNumbered: Bool
+    let patience: Duration
 
-    init(_ forwarding: ProduceForwarding, to leader: BrokerID) {
-      self.leader = leader
-      topic = forwarding.place.topic
-      acks = forwarding.acks
-      leaderEpoch = forwarding.leaderEpoch
-      isNumbered = forwarding.isNumbered
+    init(_ forwarding: ProduceForwarding) {
+      (acks, leaderEpoch, patience) = (forwarding.acks, forwarding.leaderEpoch, forwarding.patience)
     }
   }
 
   /// A larger write goes alone.
   private static let bytesMax = 512 << 10
 
-  private let terms: Terms
   private let lane: BrokerLane
+  private let calls: BrokerCalls
+  private let topic: ResolvedTopic
+  private let leader: BrokerID
   private let leaderName: String
+  private let terms: Terms
   private var origin: SharedOrigin
-  /// In the order of the request; nil once answered.
+  /// In the order of the request; nil once answered or given up.
   private var writes: [Write?]
   private var bytes: Int
   private var call: ClientStreamCall<NewswireInternalV1.ForwardRequest, NewswireInternalV1.ForwardResponse>?
   private var watch: Int?
   private var timer: LoopTimer?
 
-  init(_ first: Write, from origin: SharedOrigin, _ terms: Terms, on lane: BrokerLane) {
-    self.origin = origin
-    self.terms = terms
+  init(_ first: Write, from origin: SharedOrigin, to leader: BrokerID, on lane: BrokerLane) {
     self.lane = lane
-    leaderName = "broker/\(terms.leader)"
+    self.leader = leader
+    self.origin = origin
+    (calls, topic, terms) = (first.forwarding.calls, first.forwarding.topic, Terms(first.forwarding))
+    leaderName = "broker/\(leader)"
     writes = [first]
     bytes = first.forwarding.sizeInBytes
   }
 
-  /// Adds a write with the same terms. Returns false if there is no room for it, or its origin differs.
+  /// Adds a write for the same topic and leader. Returns false if there is no room, or its terms or origin differ.
   func add(_ write: Write, from other: SharedOrigin) -> Bool {
     let total = bytes + write.forwarding.sizeInBytes
-    guard total <= Self.bytesMax, writes.count < ForwardStream.writesMax, origin.add(other, at: lane.loop.now) else {
-      return false
-    }
+    guard total <= Self.bytesMax, writes.count < ForwardStream.writesMax, Terms(write.forwarding) == terms,
+      origin.add(other, at: lane.loop.now)
+    else { return false }
     writes.append(write)
     bytes = total
     return true
@@ -68,26 +65,20 @@ final class ForwardCall: ClientStreamHandler {
 
   /// Makes the call. Each write is then either completed or retried, once.
   func send() {
-    guard let first = writes[0]?.forwarding else { return }
-    guard let address = lane.image.address(of: terms.leader), monotonicNow() < origin.deadline else {
-      return retryUnanswered(after: nil)
+    guard let address = lane.image.address(of: leader), monotonicNow() < origin.deadline else {
+      return retry(writes.indices, after: nil)
     }
     let options = CallRouting.options(origin.context, until: origin.deadline)
-    let call = first.calls.channels.channel(to: address, on: lane.loop).open(
-      NewswireInternalV1.Forwarding.forward, options: options, handler: self
-    )
-    // A channel that is failing ends its calls at once.
-    guard !writes.isEmpty else { return }
-    self.call = call
-    call.send(request(like: first))
-    call.finishSending()
-    watchLeader(at: address, patience: first.patience)
+    call = calls.channels.channel(to: address, on: lane.loop).open(
+      NewswireInternalV1.Forwarding.forward, options: options, handler: self)
+    call?.send(request())
+    call?.finishSending()
+    watchLeader(at: address)
   }
 
-  private func request(like first: ProduceForwarding) -> NewswireInternalV1.ForwardRequest {
+  private func request() -> NewswireInternalV1.ForwardRequest {
     var request = NewswireInternalV1.ForwardRequest(
-      topicID: first.topic.id, acks: terms.acks.wire, timeout: .left(until: origin.deadline),
-      leaderEpoch: terms.leaderEpoch)
+      topicID: topic.id, acks: terms.acks.wire, timeout: .left(until: origin.deadline), leaderEpoch: terms.leaderEpoch)
     var batches: [ByteSlice] = []
     for case let write? in writes {
       request.partitions.append(write.forwarding.place.partition.rawValue)
@@ -98,44 +89,58 @@ final class ForwardCall: ClientStreamHandler {
     return request
   }
 
-  /// Gives up the call if a write is still unanswered `patience` after its partition has got another leader.
-  private func watchLeader(at address: ListenerAddress, patience: Duration) {
+  private func retry(_ indexes: some Sequence<Int>, after failure: (any Error)?) {
+    for index in indexes {
+      if let write = writes[index].take() { lane.forwarder.retry(write, after: failure) }
+    }
+  }
+
+  // MARK: Changes of leader
+
+  /// Gives up writes that are still unanswered `patience` after their partitions have got another leader.
+  private func watchLeader(at address: ListenerAddress) {
     let moved = unanswered(awayFrom: address, in: lane.image)
-    guard moved.isEmpty else {
-      timer = lane.loop.schedule(after: patience) { [self] in
-        guard moved.contains(where: { writes[$0] != nil }) else { return watchLeader(at: address, patience: patience) }
-        call?.cancel(CallRouting.silence(of: leaderName))
+    guard !moved.isEmpty else {
+      watch = lane.leaders.watch(while: { [self] in unanswered(awayFrom: address, in: $0).isEmpty }) { [self] in
+        watchLeader(at: address)
       }
       return
     }
-    watch = lane.leaders.watch(while: { [self] in unanswered(awayFrom: address, in: $0).isEmpty }) { [self] in
-      watchLeader(at: address, patience: patience)
+    timer = lane.loop.schedule(after: terms.patience) { [self] in
+      let silence = CallRouting.silence(of: leaderName)
+      // Only a call that is cancelled can tell that it has never been sent.
+      guard moved.count(where: { writes[$0] != nil }) < writes.count(where: { $0 != nil }) else {
+        call?.cancel(silence)
+        return
+      }
+      retry(moved, after: silence)
+      watchLeader(at: address)
     }
   }
 
   /// The indexes of the unanswered writes whose partitions have a leader at another address.
   private func unanswered(awayFrom address: ListenerAddress, in image: MetadataImage) -> [Int] {
-    let isStillThere = image.address(of: terms.leader) ?? address == address
+    let isStillThere = image.address(of: leader) ?? address == address
     return writes.indices.filter { index in
-      guard let place = writes[index]?.forwarding.place, let leader = image.partition(place)?.leader else {
-        return false
-      }
-      return leader != terms.leader || !isStillThere
+      guard let place = writes[index]?.forwarding.place, let now = image.partition(place)?.leader else { return false }
+      return now != leader || !isStillThere
     }
   }
+
+  // MARK: The answer
 
   func onHeaders(_ metadata: Metadata) {}
   func onWritable() {}
 
   func onMessage(_ response: NewswireInternalV1.ForwardResponse) {
     for (index, outcome) in zip(response.indexes, response.outcomes) {
-      guard writes.indices.contains(Int(index)), let write = writes[Int(index)].take() else {
-        call?.cancel(Status(.internal, "\(leaderName) has answered write \(index), which was not awaited"))
+      guard writes.indices.contains(Int(index)) else {
+        call?.cancel(Status(.internal, "\(leaderName) has answered write \(index) of \(writes.count)"))
         return
       }
       if let error = outcome.error {
-        lane.firstAttempts.retry(write, after: Refusal(detail: error))
-      } else {
+        retry([Int(index)], after: Refusal(detail: error))
+      } else if let write = writes[Int(index)].take() {
         write.completion(write.forwarding.outcomes(of: outcome, by: leaderName))
       }
     }
@@ -145,14 +150,10 @@ final class ForwardCall: ClientStreamHandler {
     if let watch { lane.leaders.stop(watch) }
     timer.take()?.cancel()
     call = nil
-    // Alone, each write may be taken: an older broker does not know this method.
-    if status.refusal?.reason.isCausedByContent == true { return retryUnanswered(after: nil) }
-    retryUnanswered(after: status.code == .ok ? Status(.internal, "the leader has left a write unanswered") : status)
-  }
-
-  private func retryUnanswered(after failure: Status?) {
-    for case let write? in writes { lane.firstAttempts.retry(write, after: failure) }
-    writes = []
+    let failure = status.code == .ok ? Status(.internal, "the leader has left a write unanswered") : status
+    // What refuses this call need not refuse a `Produce`: older brokers lack the method, and small messages always find room.
+    let isAboutCall = [.unsupported, .resourceExhausted].contains(status.refusal?.reason)
+    retry(writes.indices, after: isAboutCall ? nil : failure)
   }
 }
 

@@ -19,7 +19,7 @@ struct SharedOrigin {
   }
 
   /// The origin of another write of the first call.
-  func waiting(until end: Instant) -> SharedOrigin {
+  func with(deadline end: Instant) -> SharedOrigin {
     var origin = self
     origin.deadlines = context.deadlines(until: end)
     return origin

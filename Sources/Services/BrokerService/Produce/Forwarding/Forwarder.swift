@@ -8,13 +8,18 @@ internal import Transport
 ///
 /// What one client has for one leader in a tick goes in one `ForwardCall`. That nearly always works, and the tasks with
 /// which `ProduceForwarding` waits and retries cost more than the call. So they are started only if it fails.
-final class FirstAttempts: DeferredWork {
+final class Forwarder: DeferredWork {
+  private struct Destination: Hashable {
+    let leader: BrokerID
+    let topic: TopicID
+  }
+
   private unowned let lane: BrokerLane
   private let retryTurns = RetryTurns()
   /// The calls of this tick, in order.
   private var calls: [ForwardCall] = []
-  /// Those that take more writes.
-  private var open: [ForwardCall.Terms: ForwardCall] = [:]
+  /// Those that a write can join without overtaking another.
+  private var latest: [Destination: ForwardCall] = [:]
 
   init(_ lane: BrokerLane) { self.lane = lane }
 
@@ -28,17 +33,17 @@ final class FirstAttempts: DeferredWork {
     guard let origin, let leader = lane.image.partition(forwarding.place)?.leader, leader != forwarding.calls.id else {
       return retry(write, after: nil)
     }
-    let terms = ForwardCall.Terms(forwarding, to: leader)
-    if open[terms]?.add(write, from: origin) == true { return }
+    let destination = Destination(leader: leader, topic: forwarding.place.topic)
+    if latest[destination]?.add(write, from: origin) == true { return }
     if calls.isEmpty { lane.loop.finishLater(self) }
-    let call = ForwardCall(write, from: origin, terms, on: lane)
+    let call = ForwardCall(write, from: origin, to: leader, on: lane)
     calls.append(call)
-    open[terms] = call
+    latest[destination] = call
   }
 
   func finishDeferred() {
     let ready = calls
-    (calls, open) = ([], [:])
+    (calls, latest) = ([], [:])
     for call in ready { call.send() }
   }
 
