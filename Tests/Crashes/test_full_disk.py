@@ -17,6 +17,7 @@ import pytest
 
 from Crashes.nodes import Nodes
 from Harness import stubs
+from Harness.admin import active, partitions
 from Harness.cluster import Cluster, size_of, until
 from Harness.stubs import broker, coordinator, metadata, types
 from Harness.tools import run, succeeds
@@ -344,6 +345,42 @@ def test_a_full_disk_that_all_nodes_share_can_be_freed(scratch, words):
             until("room", lambda: shutil.disk_usage(disk.path).free > 10e6)
     finally:
         until("the last process", lambda: succeeds("umount", disk.path))
+
+
+@pytest.fixture
+def full_replicas(scratch):
+    """Three brokers whose disks a topic has filled, so that no partition has enough replicas in sync."""
+    with contextlib.ExitStack() as stack:
+        for number in 1, 2, 3:
+            disk = SmallDisk(scratch / f"broker-{number}" / "data", (100 + 10 * number) << 20)
+            stack.callback(until, "the last process", lambda path=disk.path: succeeds("umount", path))
+            disk.make_room()
+        cluster = stack.enter_context(Cluster(scratch, "--brokers", "3"))
+        until("three brokers", lambda: len(active(cluster)) == 3)
+        cluster.create_topic("orders", 3, 3, **{"segment.bytes": "1000000"})
+        with kept_full(cluster, "orders", 3):
+            until("full disks", lambda: all(len(each.in_sync_replicas) == 1 for each in partitions(cluster, "orders")), 60)
+        yield cluster
+
+
+@pytest.mark.parametrize("before", ["end", "1ms", "20", "everything"])
+def test_records_can_be_deleted_when_the_disks_of_all_replicas_are_full(full_replicas, before):
+    def listed(**fields):
+        wanted = [dict(topic="orders", partition=number, **fields) for number in range(3)]
+        return cluster.broker().ListOffsets(broker.ListOffsetsRequest(partitions=wanted), timeout=30).partitions
+
+    cluster = full_replicas
+    ends = listed(latest=True, may_be_provisional=True)
+    if before == "everything":
+        wanted = [dict(topic="orders", partition=number, everything=True) for number in range(3)]
+        answer = cluster.broker().DeleteRecords(broker.DeleteRecordsRequest(partitions=wanted), timeout=40)
+        assert not any(each.HasField("error") for each in answer.partitions), answer
+    else:
+        done = cluster.run("partitions", "delete-records", "orders", "--before", before)
+        assert done.returncode == 0, done.stderr
+    for start, end in zip(listed(earliest=True), ends):
+        assert start.offset == 20 if before == "20" else start.offset >= end.offset > 20
+    until("a write", lambda: refusal(lambda: produce_record(cluster, b"again")) is None)
 
 
 @pytest.mark.parametrize("pages", [1, 2, 3])

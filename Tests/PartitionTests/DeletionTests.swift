@@ -71,6 +71,16 @@ struct DeletionTests {
     #expect(bench.delete(9, before: -1).refusals == [.offsetOutOfRange])
   }
 
+  @Test("a new leader that cannot tell its end yet deletes what it knows of, so that full followers get room")
+  func unknownEnd() throws {
+    var bench = try Bench(["min.insync.replicas": "2"])
+    _ = try bench.receiveAsFollower(10, watermark: 8)
+    _ = bench.lead(6, isr: [1], replicas: 3)
+    let effects = bench.delete(7, before: nil)
+    #expect(effects.first == .moveLogStart(to: Offset(8)) && effects.refusals == [.leaderNotAvailable])
+    #expect(bench.delete(8, before: 9).count == 1)
+  }
+
   @Test("a replica that leaves the in-sync set is not waited for; with too few there is no answer")
   func inSyncSet() throws {
     var bench = try leader(["min.insync.replicas": "2"])

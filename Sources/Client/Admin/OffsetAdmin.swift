@@ -31,6 +31,8 @@ public struct ListedOffset: Hashable, Sendable {
   public let timestamp: Int64
   /// The leader epoch in which the record was written.
   public let leaderEpoch: Int32
+  /// True if a new leader cannot tell yet whether more records have been acknowledged than it has looked at.
+  public let isProvisional: Bool
 }
 
 /// The point up to which records are deleted.
@@ -47,16 +49,26 @@ extension Admin {
   private static let leaderPatience = Duration.seconds(5)
 
   /// Looks up offsets in partitions.
-  public func listOffsets(_ queries: [TopicPartition: OffsetQuery]) async throws -> [TopicPartition: ListedOffset] {
+  ///
+  /// A new leader cannot tell where its log ends until enough replicas are in sync. That is waited for, unless the answer
+  /// `mayBeProvisional`.
+  public func listOffsets(_ queries: [TopicPartition: OffsetQuery], mayBeProvisional: Bool = false) async throws
+    -> [TopicPartition: ListedOffset]
+  {
     try await atLeaders(queries, patience: Self.leaderPatience) { leader, queries, timeout in
       let request = NewswireV1.ListOffsetsRequest(
-        partitions: queries.map { .init(topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message) })
+        partitions: queries.map {
+          .init(
+            topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message, mayBeProvisional: mayBeProvisional)
+        })
       let answer = try await cluster.call(
         broker: leader, NewswireV1.Broker.listOffsets, request, timeout: timeout, isForwardable: true)
       return answer.partitions.map { found in
         (
           TopicPartition(found.topic, found.partition), found.error,
-          ListedOffset(offset: found.offset, timestamp: found.timestampMs, leaderEpoch: found.leaderEpoch)
+          ListedOffset(
+            offset: found.offset, timestamp: found.timestampMs, leaderEpoch: found.leaderEpoch,
+            isProvisional: found.provisional)
         )
       }
     }
@@ -75,10 +87,18 @@ extension Admin {
   @discardableResult
   public func deleteRecords(_ bounds: [TopicPartition: DeletionBound]) async throws -> [TopicPartition: Int64] {
     // A retry of "everything" would delete what has been written since.
-    let ends = try await listOffsets(bounds.filter { $0.value == .everything }.mapValues { _ in .latest })
+    let queries = bounds.filter { $0.value == .everything }.mapValues { _ in OffsetQuery.latest }
+    let ends = try await listOffsets(queries, mayBeProvisional: true)
     var offsets = ends.compactMapValues(\.offset)
     for case (let partition, .offset(let offset)) in bounds { offsets[partition] = offset }
-    return try await atLeaders(offsets, patience: cluster.configuration.requestTimeout) { leader, offsets, timeout in
+    let starts = try await deleteRecords(before: offsets)
+    // Replicas with full disks have room now, so that their leaders can tell what is left.
+    let rest = try await listOffsets(queries.filter { ends[$0.key]?.isProvisional == true })
+    return starts.merging(try await deleteRecords(before: rest.compactMapValues(\.offset))) { $1 }
+  }
+
+  private func deleteRecords(before offsets: [TopicPartition: Int64]) async throws -> [TopicPartition: Int64] {
+    try await atLeaders(offsets, patience: cluster.configuration.requestTimeout) { leader, offsets, timeout in
       let request = NewswireV1.DeleteRecordsRequest(
         partitions: offsets.map { .init(topic: $0.topic, partition: $0.partition, before: .beforeOffset($1)) })
       let answer = try await cluster.call(

@@ -17,6 +17,10 @@ extension Partition {
   mutating func delete(
     _ request: RequestID, before offset: Offset?, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
+    // The end may stay unknown until followers with full disks have got room. The caller asks again for the rest.
+    if offset == nil, !knowsEnd, let known = highWatermark, known > log.settledStartOffset {
+      effects.append(.moveLogStart(to: known))
+    }
     let before: Offset
     do { before = try deletion(before: offset) } catch { return effects.append(.refuse(request, error)) }
     guard var leadership = takeLeadership() else { return }

@@ -300,7 +300,7 @@ public struct Partition: Sendable {
       leadership.cut(to: ends.logEndOffset)
       role = .leader(leadership)
     }
-    // The others are tried again, as they are what makes room.
+    // Deletions are what makes room, so they go on unless their own records are lost.
     refuseDeletions(refusal, into: &effects) { $0.before > ends.logEndOffset }
     logAdvanced(ends, into: &effects)
     // The discarded batches must be fetched again, but not immediately, because the disk is full. An answer to an earlier

@@ -595,6 +595,10 @@ extension NewswireV1 {
     public var partition: Int32 = 0
     /// Which offset to look up. Default: the latest.
     public var at: OneOfAt? = nil
+    /// A new leader cannot tell where its log ends until enough replicas are in sync, and fails with LEADER_NOT_AVAILABLE.
+    /// With this, it answers for the records that are readable so far. That is enough to delete some, if the other replicas'
+    /// disks are full.
+    public var mayBeProvisional: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -604,12 +608,14 @@ extension NewswireV1 {
       topic: String = "",
       topicID: [UInt8] = [],
       partition: Int32 = 0,
-      at: OneOfAt? = nil
+      at: OneOfAt? = nil,
+      mayBeProvisional: Bool = false
     ) {
       self.topic = topic
       self.topicID = topicID
       self.partition = partition
       self.at = at
+      self.mayBeProvisional = mayBeProvisional
     }
 
     /// Which offset to look up. Default: the latest.
@@ -659,6 +665,8 @@ extension NewswireV1 {
     public var leaderEpoch: Int32 = 0
     /// Set if the lookup failed.
     public var error: NewswireV1.ErrorDetail? = nil
+    /// True if the leader cannot tell yet whether more records have been acknowledged than it has looked at.
+    public var provisional: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -671,7 +679,8 @@ extension NewswireV1 {
       offset: Int64? = nil,
       timestampMs: Int64 = 0,
       leaderEpoch: Int32 = 0,
-      error: NewswireV1.ErrorDetail? = nil
+      error: NewswireV1.ErrorDetail? = nil,
+      provisional: Bool = false
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -680,6 +689,7 @@ extension NewswireV1 {
       self.timestampMs = timestampMs
       self.leaderEpoch = leaderEpoch
       self.error = error
+      self.provisional = provisional
     }
   }
 
@@ -1143,8 +1153,8 @@ extension NewswireV1 {
       path: "/newswire.v1.Broker/AllocateProducer", kind: .unary)
     /// Deletes the records before an offset on all in-sync replicas, so that no later leader has them. Disk space is freed
     /// once whole segments are before the offset. Errors are returned as `error` of the partition.
-    /// Errors: OFFSET_OUT_OF_RANGE (beyond the high watermark), DEADLINE_EXCEEDED (the records are deleted on the leader,
-    /// but too few replicas are in sync, or some did not confirm within 20 s: retry).
+    /// Errors: OFFSET_OUT_OF_RANGE (beyond the high watermark), DEADLINE_EXCEEDED (too few replicas are in sync, or some have
+    /// not recorded the deletion within 20 s; the records may be deleted on the others: retry).
     public static let deleteRecords = Method<NewswireV1.DeleteRecordsRequest, NewswireV1.DeleteRecordsResponse>(
       path: "/newswire.v1.Broker/DeleteRecords", kind: .unary)
     /// Describes the logs on this broker: sizes, offsets, segments, disk folders. Never forwarded.
@@ -1670,6 +1680,7 @@ extension NewswireV1.ListOffsetsPartition: WireMessage {
     case 7: self.at = .maxTimestamp(wire.pointee.max_timestamp != 0)
     default: self.at = nil
     }
+    self.mayBeProvisional = wire.pointee.may_be_provisional != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListOffsetsPartition>, in arena: Arena) {
@@ -1692,6 +1703,7 @@ extension NewswireV1.ListOffsetsPartition: WireMessage {
       wire.pointee.max_timestamp = value ? 1 : 0
     case nil: break
     }
+    wire.pointee.may_be_provisional = self.mayBeProvisional ? 1 : 0
   }
 }
 
@@ -1739,6 +1751,7 @@ extension NewswireV1.ListedOffset: WireMessage {
     self.timestampMs = wire.pointee.timestamp_ms
     self.leaderEpoch = wire.pointee.leader_epoch
     self.error = wire.pointee.error.map { .init(wire: $0) }
+    self.provisional = wire.pointee.provisional != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListedOffset>, in arena: Arena) {
@@ -1753,6 +1766,7 @@ extension NewswireV1.ListedOffset: WireMessage {
     wire.pointee.timestamp_ms = self.timestampMs
     wire.pointee.leader_epoch = self.leaderEpoch
     if let message = self.error { wire.pointee.error = arena.message(message) }
+    wire.pointee.provisional = self.provisional ? 1 : 0
   }
 }
 

@@ -354,6 +354,7 @@ struct  Newswire__V1__ListOffsetsPartition
   char *topic;
   ProtobufCBinaryData topic_id;
   int32_t partition;
+  protobuf_c_boolean may_be_provisional;
   Newswire__V1__ListOffsetsPartition__AtCase at_case;
   union {
     protobuf_c_boolean earliest;
@@ -364,7 +365,7 @@ struct  Newswire__V1__ListOffsetsPartition
 };
 #define NEWSWIRE__V1__LIST_OFFSETS_PARTITION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__list_offsets_partition__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, NEWSWIRE__V1__LIST_OFFSETS_PARTITION__AT__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, NEWSWIRE__V1__LIST_OFFSETS_PARTITION__AT__NOT_SET, {0} }
 
 
 struct  Newswire__V1__ListOffsetsResponse
@@ -393,6 +394,7 @@ struct  Newswire__V1__ListedOffset
   int64_t timestamp_ms;
   int32_t leader_epoch;
   Newswire__V1__ErrorDetail *error;
+  protobuf_c_boolean provisional;
   Newswire__V1__ListedOffset__OffsetPresenceCase offset_presence_case;
   union {
     int64_t offset;
@@ -400,7 +402,7 @@ struct  Newswire__V1__ListedOffset
 };
 #define NEWSWIRE__V1__LISTED_OFFSET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__listed_offset__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, NULL, NEWSWIRE__V1__LISTED_OFFSET__OFFSET_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, NULL, 0, NEWSWIRE__V1__LISTED_OFFSET__OFFSET_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__AllocateProducerRequest
