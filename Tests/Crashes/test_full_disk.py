@@ -17,7 +17,7 @@ import pytest
 
 from Crashes.nodes import Nodes
 from Harness import stubs
-from Harness.admin import active, partitions
+from Harness.admin import active, command, partitions
 from Harness.cluster import Cluster, size_of, until
 from Harness.stubs import broker, coordinator, metadata, types
 from Harness.tools import run, succeeds
@@ -380,6 +380,16 @@ def test_records_can_be_deleted_when_the_disks_of_all_replicas_are_full(full_rep
         assert done.returncode == 0, done.stderr
     for start, end in zip(listed(earliest=True), ends):
         assert start.offset == 20 if before == "20" else start.offset >= end.offset > 20
+    until("a write", lambda: refusal(lambda: produce_record(cluster, b"again")) is None)
+
+
+def test_a_deletion_that_frees_no_segment_of_full_replicas_names_the_way_out(full_replicas):
+    cluster = full_replicas
+    done = cluster.run("partitions", "delete-records", "orders:0", "--before", "1")
+    assert done.returncode == 1 and b"too few replicas" in done.stderr and b"min.insync.replicas to 1" in done.stderr
+    command(cluster, "topics", "alter", "orders", "--config", "min.insync.replicas=1")
+    command(cluster, "partitions", "delete-records", "orders", "--before", "end")
+    command(cluster, "topics", "alter", "orders", "--reset", "min.insync.replicas")
     until("a write", lambda: refusal(lambda: produce_record(cluster, b"again")) is None)
 
 

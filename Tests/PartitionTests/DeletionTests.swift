@@ -149,9 +149,12 @@ struct DeletionTests {
     #expect(!bench.partition.needsTicks)
   }
 
-  @Test("a deletion that takes too long names who is late", arguments: [(0, "disk of broker 1"), (4, "in-sync")])
-  func late(settled: Int64, culprit: String) throws {
-    var bench = try leader()
+  @Test(
+    "a deletion that takes too long names who is late",
+    arguments: [(0, [1, 2], "disk of broker 1"), (4, [1, 2], "not all in-sync"), (4, [1], "too few replicas")])
+  func late(settled: Int64, isr: [Int32], culprit: String) throws {
+    var bench = try leader(["min.insync.replicas": "2"])
+    _ = bench.assign(leader: 1, 5, isr: isr)
     _ = bench.delete(7, before: 4)
     _ = bench.begin(at: 4, settled: settled)
     bench.instant = bench.instant + .seconds(21)

@@ -144,6 +144,8 @@ extension Admin {
     var ids: [String: TopicID] = [:]
     var answers: [TopicPartition: Answer] = [:]
     var (attempt, patience) = (0, patience)
+    // What a leader has said last tells more than that the time has run out afterwards.
+    var told: NewswireError?
     while !open.isEmpty {
       let asked = open.keys.sorted()
       // Each time: a partition that has been deleted meanwhile will never have a leader.
@@ -161,13 +163,13 @@ extension Admin {
         } catch let error as NewswireError where error.isRetriable || error.reason == .deadlineExceeded {
           // The leader may have changed.
           if error.reason == .deadlineExceeded { patience = min(patience * 2, cluster.configuration.requestTimeout) }
-          failure = error
+          failure = error.reason == .deadlineExceeded ? told ?? error : error
           continue
         }
         for found in all {
           if let error = found.error.map({ NewswireError($0) }) {
             guard error.isRetriable || error.suggestsStaleMetadata else { throw error }
-            failure = error
+            (failure, told) = (error, error)
           } else {
             answers[found.partition] = found.answer
             open[found.partition] = nil

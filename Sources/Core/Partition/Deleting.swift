@@ -55,9 +55,11 @@ extension Partition {
     let unrecorded = Refusal(
       .deadlineExceeded, "the disk of broker \(broker) has not recorded the deletion in \(name): it is full, or hangs")
     refuseDeletions(unrecorded, into: &effects) { isLate($0) && $0.before > settled }
+    let shortage = tooFewReplicas(leadership)
+    let cause =
+      shortage == nil ? "not all in-sync replicas have confirmed that" : "too few replicas are in sync to confirm that"
     let unconfirmed = Refusal(
-      .deadlineExceeded,
-      "the records of \(name) are deleted here, but not all in-sync replicas have confirmed that; try again")
+      .deadlineExceeded, "the records of \(name) are deleted here, but \(cause)", metadata: shortage?.metadata ?? [:])
     refuseDeletions(unconfirmed, into: &effects, where: isLate)
   }
 

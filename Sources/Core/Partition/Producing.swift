@@ -159,7 +159,7 @@ extension Partition {
     }
   }
 
-  private func tooFewReplicas(_ leadership: Leadership) -> Refusal? {
+  func tooFewReplicas(_ leadership: Leadership) -> Refusal? {
     let needed = leadership.insyncReplicasMin(configuration)
     let count = leadership.inSync.committed.count
     guard count < needed else { return nil }

@@ -11,6 +11,9 @@ internal import NewswireClient
 enum Advice {
   static func text(for error: NewswireError) -> String? {
     switch error.reason {
+    case .deadlineExceeded where error.metadata["min_in_sync_replicas"] != nil:
+      return
+        "If the other replicas' disks stay full, set the topic's min.insync.replicas to 1, delete again, and reset it."
     case .unavailable, .deadlineExceeded:
       return error.message.contains("TLS")
         ? "Check --ca, --cert and --key (NEWSWIRE_CA, …), and that --bootstrap names a node's client port."

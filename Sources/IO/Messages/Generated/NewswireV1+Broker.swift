@@ -78,8 +78,7 @@ extension NewswireV1 {
     public var partition: Int32? = nil
     /// When to acknowledge the request. Default: when all in-sync replicas have the records.
     public var acks: NewswireV1.Acks = .init(rawValue: 0)
-    /// The producer's state. Only for `records`, as batches contain their own. Without it, retrying after a lost response
-    /// can write the records twice.
+    /// The producer's state; only for `records`, as batches contain their own. Without it, a retry can write them twice.
     public var producer: NewswireV1.ProducerState? = nil
     /// How long to wait for the replicas, limited by the call's deadline. Default and maximum: 30 s. In ProduceStream,
     /// where the deadline applies to the whole call, this limits each request. A late one fails with OUTCOME_UNKNOWN.
@@ -181,8 +180,7 @@ extension NewswireV1 {
     /// The partition.
     public var partition: Int32 = 0
     /// The offset of the first record; the others follow consecutively. -1 if several attempts wrote the batches, with
-    /// other records between them. Also -1 for duplicates if the first of them are no longer among the producer's last
-    /// five batches.
+    /// other records between them. Also -1 for duplicates that begin before the producer's last five batches.
     public var baseOffset: Int64 = 0
     /// The number of records.
     public var recordCount: Int32 = 0
@@ -242,8 +240,7 @@ extension NewswireV1 {
     public var form: NewswireV1.RecordsForm = .init(rawValue: 0)
     /// End the call after sending at least everything that was readable when it began. Default: no, wait for more.
     public var untilEnd: Bool = false
-    /// The maximum size of the records in one response, in bytes. A single batch or record that is larger is sent alone.
-    /// Default 1 MiB, at most 3.5 MiB.
+    /// The most bytes of records in one response; a larger batch or record is sent alone. Default 1 MiB, at most 3.5 MiB.
     public var maxBytes: Int32 = 0
     /// Which transactional records to return.
     public var isolationLevel: NewswireV1.IsolationLevel = .init(rawValue: 0)
@@ -346,8 +343,7 @@ extension NewswireV1 {
     public var nextOffset: Int64 = 0
     /// The partition's leader epoch when this was read.
     public var leaderEpoch: Int32 = 0
-    /// True if there was nothing more to read when this was sent. A client that starts at the end is told so by a response
-    /// without records.
+    /// True if nothing more was readable when this was sent. Starting at the end brings such a response without records.
     public var caughtUp: Bool = false
     /// With `until_end`: true in the partition's last response.
     public var end: Bool = false
@@ -596,8 +592,7 @@ extension NewswireV1 {
     /// Which offset to look up. Default: the latest.
     public var at: OneOfAt? = nil
     /// A new leader cannot tell where its log ends until enough replicas are in sync, and fails with LEADER_NOT_AVAILABLE.
-    /// With this, it answers for the records that are readable so far. That is enough to delete some, if the other replicas'
-    /// disks are full.
+    /// With this, it answers for the records that are readable so far, which can be deleted to make room on full disks.
     public var mayBeProvisional: Bool = false
 
     /// The message with every field at its default.
@@ -1147,8 +1142,7 @@ extension NewswireV1 {
     /// Looks up offsets: the earliest, the latest, or the first at or after a timestamp. Each partition has its `error`.
     public static let listOffsets = Method<NewswireV1.ListOffsetsRequest, NewswireV1.ListOffsetsResponse>(
       path: "/newswire.v1.Broker/ListOffsets", kind: .unary)
-    /// Allocates a producer id, which makes it safe to retry a produce without writing duplicates.
-    /// Errors: COORDINATOR_NOT_AVAILABLE.
+    /// Allocates a producer id, with which retries write no duplicates. Errors: COORDINATOR_NOT_AVAILABLE.
     public static let allocateProducer = Method<NewswireV1.AllocateProducerRequest, NewswireV1.AllocateProducerResponse>(
       path: "/newswire.v1.Broker/AllocateProducer", kind: .unary)
     /// Deletes the records before an offset on all in-sync replicas, so that no later leader has them. Disk space is freed
