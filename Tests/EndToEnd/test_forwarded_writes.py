@@ -2,6 +2,7 @@
 
 import itertools
 import signal
+import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -65,6 +66,12 @@ def outcomes(parts):
     return [part.error.reason or part.base_offset for part in parts]
 
 
+def take_over_first_partition(cluster, topic, former):
+    command(cluster, "partitions", "reassign", f"{topic}:0=1,{former}")
+    command(cluster, "partitions", "elect", topic)
+    until("a new leader", lambda: partitions(cluster, topic)[0].leader_id == 1)
+
+
 @pytest.fixture(scope="module")
 def pair(tmp_path_factory):
     with Cluster(tmp_path_factory.mktemp("forwarded"), "--brokers", "1") as cluster, FakeLeader(cluster) as leader:
@@ -115,12 +122,23 @@ def test_a_partition_that_moves_does_not_take_the_others_of_its_call_with_it(pai
     leader.expect(waiting)
     call = cluster.broker().Produce.future(keyed(name), timeout=30)
     until("the call", lambda: leader.together)
-    command(cluster, "partitions", "reassign", f"{name}:0=1,{FAKE}")
-    command(cluster, "partitions", "elect", name)
-    until("a new leader", lambda: partitions(cluster, name)[0].leader_id == 1)
+    take_over_first_partition(cluster, name, FAKE)
     time.sleep(2)
     moved.set()
     assert outcomes(call.result().partitions) == ["OUTCOME_UNKNOWN", 101]
+
+
+def test_a_write_that_still_waits_for_a_connection_follows_its_partition_without_doubt(pair, name):
+    cluster, _ = pair
+    mute = FakeBroker(cluster, FAKE + 1)
+    with socket.create_server(("localhost", 0)) as listener:
+        mute.port = listener.getsockname()[1]
+        with mute:
+            cluster.create_topic(name, 2, on=[mute.number, 1])
+            request = keyed(name, acks=broker.ACKS_LEADER, timeout=dict(seconds=4))
+            call = cluster.broker().Produce.future(request, timeout=30)
+            take_over_first_partition(cluster, name, mute.number)
+            assert outcomes(call.result().partitions)[0] == 0
 
 
 @pytest.mark.parametrize("then", ["ends", "breaks off", 3, -1])

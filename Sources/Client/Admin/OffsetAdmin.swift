@@ -31,8 +31,6 @@ public struct ListedOffset: Hashable, Sendable {
   public let timestamp: Int64
   /// The leader epoch in which the record was written.
   public let leaderEpoch: Int32
-  /// True if a new leader cannot tell yet whether more records have been acknowledged than it has looked at.
-  public let isProvisional: Bool
 }
 
 /// The point up to which records are deleted.
@@ -49,26 +47,16 @@ extension Admin {
   private static let leaderPatience = Duration.seconds(5)
 
   /// Looks up offsets in partitions.
-  ///
-  /// A new leader cannot tell where its log ends until enough replicas are in sync. That is waited for, unless the answer
-  /// `mayBeProvisional`.
-  public func listOffsets(_ queries: [TopicPartition: OffsetQuery], mayBeProvisional: Bool = false) async throws
-    -> [TopicPartition: ListedOffset]
-  {
+  public func listOffsets(_ queries: [TopicPartition: OffsetQuery]) async throws -> [TopicPartition: ListedOffset] {
     try await atLeaders(queries, patience: Self.leaderPatience) { leader, queries, timeout in
       let request = NewswireV1.ListOffsetsRequest(
-        partitions: queries.map {
-          .init(
-            topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message, mayBeProvisional: mayBeProvisional)
-        })
+        partitions: queries.map { .init(topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message) })
       let answer = try await cluster.call(
         broker: leader, NewswireV1.Broker.listOffsets, request, timeout: timeout, isForwardable: true)
       return answer.partitions.map { found in
         (
           TopicPartition(found.topic, found.partition), found.error,
-          ListedOffset(
-            offset: found.offset, timestamp: found.timestampMs, leaderEpoch: found.leaderEpoch,
-            isProvisional: found.provisional)
+          ListedOffset(offset: found.offset, timestamp: found.timestampMs, leaderEpoch: found.leaderEpoch)
         )
       }
     }
@@ -87,18 +75,10 @@ extension Admin {
   @discardableResult
   public func deleteRecords(_ bounds: [TopicPartition: DeletionBound]) async throws -> [TopicPartition: Int64] {
     // A retry of "everything" would delete what has been written since.
-    let queries = bounds.filter { $0.value == .everything }.mapValues { _ in OffsetQuery.latest }
-    let ends = try await listOffsets(queries, mayBeProvisional: true)
+    let ends = try await listOffsets(bounds.filter { $0.value == .everything }.mapValues { _ in .latest })
     var offsets = ends.compactMapValues(\.offset)
     for case (let partition, .offset(let offset)) in bounds { offsets[partition] = offset }
-    let starts = try await deleteRecords(before: offsets)
-    // Replicas with full disks have room now, so that their leaders can tell what is left.
-    let rest = try await listOffsets(queries.filter { ends[$0.key]?.isProvisional == true })
-    return starts.merging(try await deleteRecords(before: rest.compactMapValues(\.offset))) { $1 }
-  }
-
-  private func deleteRecords(before offsets: [TopicPartition: Int64]) async throws -> [TopicPartition: Int64] {
-    try await atLeaders(offsets, patience: cluster.configuration.requestTimeout) { leader, offsets, timeout in
+    return try await atLeaders(offsets, patience: cluster.configuration.requestTimeout) { leader, offsets, timeout in
       let request = NewswireV1.DeleteRecordsRequest(
         partitions: offsets.map { .init(topic: $0.topic, partition: $0.partition, before: .beforeOffset($1)) })
       let answer = try await cluster.call(
@@ -144,8 +124,6 @@ extension Admin {
     var ids: [String: TopicID] = [:]
     var answers: [TopicPartition: Answer] = [:]
     var (attempt, patience) = (0, patience)
-    // What a leader has said last tells more than that the time has run out afterwards.
-    var told: NewswireError?
     while !open.isEmpty {
       let asked = open.keys.sorted()
       // Each time: a partition that has been deleted meanwhile will never have a leader.
@@ -163,13 +141,13 @@ extension Admin {
         } catch let error as NewswireError where error.isRetriable || error.reason == .deadlineExceeded {
           // The leader may have changed.
           if error.reason == .deadlineExceeded { patience = min(patience * 2, cluster.configuration.requestTimeout) }
-          failure = error.reason == .deadlineExceeded ? told ?? error : error
+          failure = error
           continue
         }
         for found in all {
           if let error = found.error.map({ NewswireError($0) }) {
             guard error.isRetriable || error.suggestsStaleMetadata else { throw error }
-            (failure, told) = (error, error)
+            failure = error
           } else {
             answers[found.partition] = found.answer
             open[found.partition] = nil

@@ -375,8 +375,7 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
-  @Test(
-    "a deletion of everything names offsets, which are safe to repeat, to the true end, around an unreachable leader")
+  @Test("a deletion of everything names its offset, which is safe to repeat, and goes around an unreachable leader")
   func deletion() async throws {
     let (cluster, client) = try await filled(20, brokers: 2)
     await cluster.stop(1)

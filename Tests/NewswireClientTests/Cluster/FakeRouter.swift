@@ -113,11 +113,8 @@ extension FakeCluster {
         partitions: try request.partitions.map { asked in
           try checkLeader(asked.topic, Int(asked.partition), at: id, context)
           let log = state.withLock { $0.topics[asked.topic]!.logs[Int(asked.partition)] }
-          // Like a new leader, whenever it may.
-          let end = asked.mayBeProvisional ? log.end / 2 : log.end
-          let offset = if case .earliest = asked.at { log.start } else { end }
-          return .init(
-            topic: asked.topic, partition: asked.partition, offset: offset, provisional: asked.mayBeProvisional)
+          let offset = if case .earliest = asked.at { log.start } else { log.end }
+          return .init(topic: asked.topic, partition: asked.partition, offset: offset)
         })
     }
   }

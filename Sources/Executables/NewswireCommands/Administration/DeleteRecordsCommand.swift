@@ -21,14 +21,9 @@ enum DeleteRecordsCommand {
       let (partitions, isDry) = (
         try await chosen(arguments.value(choice), client), arguments.contains(CommonOptions.dryRun)
       )
-      let starts = try await client.admin.listOffsets(
-        Dictionary(uniqueKeysWithValues: partitions.map { ($0, .earliest) })
-      )
-      .compactMapValues(\.offset)
-      let firsts =
-        isDry
-        ? try await plan(at: place, starts: starts, mayBeProvisional: true, client).firsts
-        : try await delete(before: place, starts: starts, client)
+      let starts = try await offsets(.earliest, of: partitions, client)
+      var firsts = try await firstsToKeep(at: place, starts: starts, client)
+      if !isDry { firsts = try await delete(before: firsts, client) }
       var table = Table([("PARTITION", .left), ("FIRST OFFSET", .right), (isDry ? "WOULD BE" : "IS NOW", .right)])
       for partition in partitions { table.add("\(partition)", shown(starts[partition]), shown(firsts[partition])) }
       try arguments.show(
@@ -54,45 +49,23 @@ enum DeleteRecordsCommand {
     return Set(choice.partitions.isEmpty ? all : choice.partitions).sorted().map { TopicPartition(choice.topic, $0) }
   }
 
-  /// Returns the new first offsets. A new leader whose followers' disks are full cannot tell where its log ends until they
-  /// have room, so what it knows of is deleted first.
-  private static func delete(
-    before place: StartPosition, starts: [TopicPartition: Int64], _ client: NewswireClient
-  ) async throws -> [TopicPartition: Int64] {
-    let (firsts, unfinished) = try await plan(at: place, starts: starts, mayBeProvisional: true, client)
-    let done = try await delete(before: firsts, client)
-    let rest = try await plan(
-      at: place, starts: done.filter { unfinished.contains($0.key) }, mayBeProvisional: false, client)
-    return done.merging(try await delete(before: rest.firsts, client)) { $1 }
-  }
-
-  /// The first offsets to keep, and the partitions where those may be too low, because the end is provisional.
-  ///
   /// Throws if an offset is beyond the end of any partition, so that a mistake deletes nothing in the others.
-  private static func plan(
-    at place: StartPosition, starts: [TopicPartition: Int64], mayBeProvisional: Bool, _ client: NewswireClient
-  ) async throws -> (firsts: [TopicPartition: Int64], unfinished: Set<TopicPartition>) {
-    func list(_ query: OffsetQuery) async throws -> [TopicPartition: ListedOffset] {
-      try await client.admin.listOffsets(starts.mapValues { _ in query }, mayBeProvisional: mayBeProvisional)
-    }
+  private static func firstsToKeep(
+    at place: StartPosition, starts: [TopicPartition: Int64], _ client: NewswireClient
+  ) async throws -> [TopicPartition: Int64] {
+    let partitions = starts.keys.sorted()
     // The ends first: a record that is written meanwhile must not pass for an old one.
-    let listed = try await list(.latest)
-    let (ends, provisional) = (listed.compactMapValues(\.offset), Set(listed.filter(\.value.isProvisional).keys))
+    let ends = try await offsets(.latest, of: partitions, client)
     switch place {
-    case .beginning: return (starts, [])
-    case .end: return (ends, provisional)
+    case .beginning: return starts
+    case .end: return ends
     case .timestamp(let time):
-      return (
-        ends.merging(try await list(.timestamp(time)).compactMapValues(\.offset), uniquingKeysWith: min), provisional
-      )
+      return ends.merging(try await offsets(.timestamp(time), of: partitions, client), uniquingKeysWith: min)
     case .offset(let offset):
-      guard let short = starts.keys.sorted().first(where: { ends[$0] ?? 0 < offset }) else {
-        return (starts.mapValues { max($0, offset) }, [])
+      if let short = partitions.first(where: { ends[$0] ?? 0 < offset }) {
+        throw CommandError("\(short) ends at offset \(shown(ends[short])), before \(offset); nothing was deleted")
       }
-      if provisional.contains(short) {
-        return try await plan(at: place, starts: starts, mayBeProvisional: false, client)
-      }
-      throw CommandError("\(short) ends at offset \(shown(ends[short])), before \(offset); nothing was deleted")
+      return starts.mapValues { max($0, offset) }
     }
   }
 
@@ -111,5 +84,13 @@ enum DeleteRecordsCommand {
       left = left.dropFirst(part.count)
     }
     return done
+  }
+
+  /// Leaves out the partitions in which nothing matches.
+  private static func offsets(
+    _ query: OffsetQuery, of partitions: [TopicPartition], _ client: NewswireClient
+  ) async throws -> [TopicPartition: Int64] {
+    try await client.admin.listOffsets(Dictionary(uniqueKeysWithValues: partitions.map { ($0, query) }))
+      .compactMapValues(\.offset)
   }
 }

@@ -87,6 +87,10 @@ final class ClientCall {
     if case .ended = state { true } else { false }
   }
 
+  var isUnsent: Bool {
+    if case .waiting = state { true } else { false }
+  }
+
   /// Starts the call.
   func start() {
     guard !isEnded else { return }

@@ -21,6 +21,9 @@ public final class ClientStreamCall<Request: Message, Answer: Message> {
 
   init(_ call: ClientCall) { self.call = call }
 
+  /// True while the call waits for a connection, so that the server has not processed any of it.
+  public var isUnsent: Bool { call.isUnsent }
+
   /// Queues a request. Its payload is not copied.
   public func send(_ request: Request) { call.send(request.encoded()) }
 

@@ -20,10 +20,9 @@ extension BrokerCalls {
     let elsewhere = await listElsewhere(request.partitions, context)
     for index in listed.indices where listed[index] == nil { listed[index] = elsewhere[request.partitions[index]] }
     let partitions = try await each(request.partitions, known: listed, share, context) { [self] item, topic, place in
-      let byID = API.ListOffsetsPartition(
-        topicID: topic.id.bytes, partition: item.partition, at: item.at, mayBeProvisional: item.mayBeProvisional)
-      return try await onLeader(
-        place, context, API.Broker.listOffsets, API.ListOffsetsRequest(partitions: [byID]),
+      try await onLeader(
+        place, context, API.Broker.listOffsets,
+        API.ListOffsetsRequest(partitions: [.init(topicID: topic.id.bytes, partition: item.partition, at: item.at)]),
         local: { [self] in try await listOffset(item, place, unless: $0) },
         remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
@@ -85,16 +84,15 @@ extension BrokerCalls {
   ) async throws -> API.ListedOffset {
     try await lanes.on(place) { partition, completion in
       if let listed = try partition.listEnd(item) { return completion(.success(listed)) }
-      let bounds = try partition.state.offsets(isComplete: !item.mayBeProvisional)
-      // The end may become known during the search.
-      let (log, nothing) = (partition.log, partition.nothingListed(isProvisional: !partition.state.knowsEnd))
+      let bounds = try partition.state.offsets(isComplete: true)
+      let log = partition.log
       func found(_ result: Result<TimestampedOffset?, LogFailure>) {
         switch result {
         case .success(let found?):
-          var listed = nothing.at(found.offset, log.epochs.epoch(at: found.offset) ?? bounds.leaderEpoch)
+          var listed = partition.listed(found.offset, log.epochs.epoch(at: found.offset) ?? bounds.leaderEpoch)
           listed.timestampMs = found.timestamp.rawValue
           completion(.success(listed))
-        case .success(nil): completion(.success(nothing))
+        case .success(nil): completion(.success(partition.nothingListed))
         case .failure(let failure): completion(.failure(partition.report(failure)))
         }
       }
@@ -223,25 +221,21 @@ extension LocalPartition {
     switch item.at {
     case .earliest(true):
       let epoch = try state.offsets(isComplete: false).leaderEpoch
-      return nothingListed(isProvisional: false).at(
-        log.logStartOffset, log.epochs.epoch(at: log.logStartOffset) ?? epoch)
+      return listed(log.logStartOffset, log.epochs.epoch(at: log.logStartOffset) ?? epoch)
     case nil, .latest(true):
-      let bounds = try state.offsets(isComplete: !item.mayBeProvisional)
-      return nothingListed(isProvisional: !state.knowsEnd).at(bounds.limit, bounds.leaderEpoch)
+      let bounds = try state.offsets(isComplete: true)
+      return listed(bounds.limit, bounds.leaderEpoch)
     default: return nil
     }
   }
 
-  fileprivate func nothingListed(isProvisional: Bool) -> NewswireV1.ListedOffset {
+  fileprivate var nothingListed: NewswireV1.ListedOffset {
     NewswireV1.ListedOffset(
-      topic: state.topic.description, topicID: place.topic.bytes, partition: place.partition.rawValue,
-      provisional: isProvisional)
+      topic: state.topic.description, topicID: place.topic.bytes, partition: place.partition.rawValue)
   }
-}
 
-extension NewswireV1.ListedOffset {
-  fileprivate func at(_ offset: Offset, _ epoch: LeaderEpoch) -> Self {
-    var listed = self
+  fileprivate func listed(_ offset: Offset, _ epoch: LeaderEpoch) -> NewswireV1.ListedOffset {
+    var listed = nothingListed
     listed.offset = offset.rawValue
     listed.leaderEpoch = epoch.rawValue
     return listed

@@ -108,11 +108,9 @@ final class ForwardCall: ClientStreamHandler {
     }
     timer = lane.loop.schedule(after: terms.patience) { [self] in
       let silence = CallRouting.silence(of: leaderName)
-      // Only a call that is cancelled can tell that it has never been sent.
-      guard moved.count(where: { writes[$0] != nil }) < writes.count(where: { $0 != nil }) else {
-        call?.cancel(silence)
-        return
-      }
+      let isOtherAwaited = moved.count { writes[$0] != nil } < writes.count { $0 != nil }
+      // A call that is cancelled before it has been sent leaves no write in doubt.
+      if let call, call.isUnsent || !isOtherAwaited { return call.cancel(silence) }
       retry(moved, after: silence)
       watchLeader(at: address)
     }

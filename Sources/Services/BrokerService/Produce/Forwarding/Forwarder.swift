@@ -17,7 +17,7 @@ final class Forwarder: DeferredWork {
   private unowned let lane: BrokerLane
   private let retryTurns = RetryTurns()
   /// The calls of this tick, in order.
-  private var calls: [ForwardCall] = []
+  private var gathered: [ForwardCall] = []
   /// Those that a write can join without overtaking another.
   private var latest: [Destination: ForwardCall] = [:]
 
@@ -35,15 +35,15 @@ final class Forwarder: DeferredWork {
     }
     let destination = Destination(leader: leader, topic: forwarding.place.topic)
     if latest[destination]?.add(write, from: origin) == true { return }
-    if calls.isEmpty { lane.loop.finishLater(self) }
+    if gathered.isEmpty { lane.loop.finishLater(self) }
     let call = ForwardCall(write, from: origin, to: leader, on: lane)
-    calls.append(call)
+    gathered.append(call)
     latest[destination] = call
   }
 
   func finishDeferred() {
-    let ready = calls
-    (calls, latest) = ([], [:])
+    let ready = gathered
+    (gathered, latest) = ([], [:])
     for call in ready { call.send() }
   }
 
