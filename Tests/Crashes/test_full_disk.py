@@ -387,6 +387,7 @@ def test_a_deletion_that_frees_no_segment_of_full_replicas_names_the_way_out(ful
     cluster = full_replicas
     done = cluster.run("partitions", "delete-records", "orders:0", "--before", "1")
     assert done.returncode == 1 and b"too few replicas" in done.stderr and b"min.insync.replicas to 1" in done.stderr
+    assert b"--bootstrap" not in done.stderr
     command(cluster, "topics", "alter", "orders", "--config", "min.insync.replicas=1")
     command(cluster, "partitions", "delete-records", "orders", "--before", "end")
     command(cluster, "topics", "alter", "orders", "--reset", "min.insync.replicas")

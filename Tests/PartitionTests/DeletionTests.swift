@@ -76,9 +76,14 @@ struct DeletionTests {
     var bench = try Bench(["min.insync.replicas": "2"])
     _ = try bench.receiveAsFollower(10, watermark: 8)
     _ = bench.lead(6, isr: [1], replicas: 3)
-    let effects = bench.delete(7, before: nil)
-    #expect(effects.first == .moveLogStart(to: Offset(8)) && effects.refusals == [.leaderNotAvailable])
-    #expect(bench.delete(8, before: 9).count == 1)
+    _ = bench.sync()
+    #expect(try bench.partition.provisionalOffsets().limit == Offset(10))
+    for offset in [nil, 9, 10] as [Int64?] {
+      let effects = bench.delete(7, before: offset)
+      #expect(effects.first == .moveLogStart(to: Offset(8)) && effects.refusals == [.leaderNotAvailable])
+    }
+    #expect(bench.delete(8, before: 3) == [.moveLogStart(to: Offset(3))])
+    #expect(!bench.delete(9, before: 11).contains(.moveLogStart(to: Offset(8))))
   }
 
   @Test("a replica that leaves the in-sync set is not waited for; with too few there is no answer")

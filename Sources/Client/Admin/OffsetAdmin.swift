@@ -47,10 +47,19 @@ extension Admin {
   private static let leaderPatience = Duration.seconds(5)
 
   /// Looks up offsets in partitions.
-  public func listOffsets(_ queries: [TopicPartition: OffsetQuery]) async throws -> [TopicPartition: ListedOffset] {
+  ///
+  /// A new leader cannot tell where its log ends until enough replicas are in sync. That is waited for, unless the answer
+  /// `mayBeProvisional`: it then counts all records that the leader has taken over, which become readable unless it fails
+  /// too. Use that to delete records, because full disks may be what keeps the replicas out of sync.
+  public func listOffsets(_ queries: [TopicPartition: OffsetQuery], mayBeProvisional: Bool = false) async throws
+    -> [TopicPartition: ListedOffset]
+  {
     try await atLeaders(queries, patience: Self.leaderPatience) { leader, queries, timeout in
       let request = NewswireV1.ListOffsetsRequest(
-        partitions: queries.map { .init(topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message) })
+        partitions: queries.map {
+          .init(
+            topic: $0.key.topic, partition: $0.key.partition, at: $0.value.message, mayBeProvisional: mayBeProvisional)
+        })
       let answer = try await cluster.call(
         broker: leader, NewswireV1.Broker.listOffsets, request, timeout: timeout, isForwardable: true)
       return answer.partitions.map { found in
@@ -75,7 +84,8 @@ extension Admin {
   @discardableResult
   public func deleteRecords(_ bounds: [TopicPartition: DeletionBound]) async throws -> [TopicPartition: Int64] {
     // A retry of "everything" would delete what has been written since.
-    let ends = try await listOffsets(bounds.filter { $0.value == .everything }.mapValues { _ in .latest })
+    let ends = try await listOffsets(
+      bounds.filter { $0.value == .everything }.mapValues { _ in .latest }, mayBeProvisional: true)
     var offsets = ends.compactMapValues(\.offset)
     for case (let partition, .offset(let offset)) in bounds { offsets[partition] = offset }
     return try await atLeaders(offsets, patience: cluster.configuration.requestTimeout) { leader, offsets, timeout in
@@ -124,6 +134,8 @@ extension Admin {
     var ids: [String: TopicID] = [:]
     var answers: [TopicPartition: Answer] = [:]
     var (attempt, patience) = (0, patience)
+    // A leader that has run out of time says why, which a call that does so afterwards cannot.
+    var lateness: NewswireError?
     while !open.isEmpty {
       let asked = open.keys.sorted()
       // Each time: a partition that has been deleted meanwhile will never have a leader.
@@ -141,13 +153,14 @@ extension Admin {
         } catch let error as NewswireError where error.isRetriable || error.reason == .deadlineExceeded {
           // The leader may have changed.
           if error.reason == .deadlineExceeded { patience = min(patience * 2, cluster.configuration.requestTimeout) }
-          failure = error
+          failure = error.reason == .deadlineExceeded ? lateness ?? error : error
           continue
         }
         for found in all {
           if let error = found.error.map({ NewswireError($0) }) {
             guard error.isRetriable || error.suggestsStaleMetadata else { throw error }
             failure = error
+            if error.reason == .deadlineExceeded { lateness = error }
           } else {
             answers[found.partition] = found.answer
             open[found.partition] = nil

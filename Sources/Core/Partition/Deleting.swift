@@ -17,10 +17,7 @@ extension Partition {
   mutating func delete(
     _ request: RequestID, before offset: Offset?, _ moment: Moment, into effects: inout [PartitionEffect]
   ) {
-    // The end may stay unknown until followers with full disks have got room. The caller asks again for the rest.
-    if offset == nil, !knowsEnd, let known = highWatermark, known > log.settledStartOffset {
-      effects.append(.moveLogStart(to: known))
-    }
+    deleteWhatIsKnown(before: offset, into: &effects)
     let before: Offset
     do { before = try deletion(before: offset) } catch { return effects.append(.refuse(request, error)) }
     guard var leadership = takeLeadership() else { return }
@@ -31,6 +28,15 @@ extension Partition {
     }
     if before > log.settledStartOffset { effects.append(.moveLogStart(to: before)) }
     answerDeletions(into: &effects)
+  }
+
+  /// A new leader refuses to delete beyond its high watermark until it knows its end, and its caller asks again. That may
+  /// take until followers with full disks have got room, so it begins with the records that it is sure of.
+  private func deleteWhatIsKnown(before offset: Offset?, into effects: inout [PartitionEffect]) {
+    guard !knowsEnd, let known = highWatermark, known > log.settledStartOffset,
+      let end = try? provisionalOffsets().limit, offset.map({ $0 > known && $0 <= end }) ?? true
+    else { return }
+    effects.append(.moveLogStart(to: known))
   }
 
   /// Persists the log start again if a full disk prevented it earlier.

@@ -87,11 +87,21 @@ extension Partition {
     guard !isComplete || knowsEnd else {
       throw Refusal(
         .leaderNotAvailable,
-        "broker \(broker) has just become leader of \(name), and too few replicas are in sync to tell where it ends")
+        "broker \(broker) has just become leader of \(name), and too few replicas are in sync to tell where it ends",
+        metadata: tooFewReplicas(leadership)?.metadata ?? [:])
     }
     return ReadBounds(
       limit: leadership.highWatermark, logStartOffset: log.logStartOffset,
       leaderEpoch: leadership.epoch)
+  }
+
+  /// The bounds that a new leader will have at least once it knows its end, unless it fails first. For others, their bounds.
+  public func provisionalOffsets() throws(Refusal) -> ReadBounds {
+    let bounds = try offsets()
+    guard case .leader(let leadership) = role else { return bounds }
+    return ReadBounds(
+      limit: max(bounds.limit, min(leadership.startOffset, log.writtenEndOffset)),
+      logStartOffset: bounds.logStartOffset, leaderEpoch: bounds.leaderEpoch)
   }
 
   /// True for a follower that does not know yet whether its log agrees with its leader's.

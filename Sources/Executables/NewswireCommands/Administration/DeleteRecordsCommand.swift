@@ -79,6 +79,10 @@ enum DeleteRecordsCommand {
       let bounds = Dictionary(uniqueKeysWithValues: part.map { ($0.key, DeletionBound.offset($0.value)) })
       do { done.merge(try await client.admin.deleteRecords(bounds)) { $1 } } catch {
         StandardStreams.warn("Some records may have been deleted: see `newswire partitions describe`.")
+        if (error as? NewswireError)?.lacksReplicas == true {
+          StandardStreams.warn(
+            "If replicas' disks stay full, set min.insync.replicas to 1, delete again, and set it back.")
+        }
         throw error
       }
       left = left.dropFirst(part.count)
@@ -90,7 +94,7 @@ enum DeleteRecordsCommand {
   private static func offsets(
     _ query: OffsetQuery, of partitions: [TopicPartition], _ client: NewswireClient
   ) async throws -> [TopicPartition: Int64] {
-    try await client.admin.listOffsets(Dictionary(uniqueKeysWithValues: partitions.map { ($0, query) }))
-      .compactMapValues(\.offset)
+    let queries = Dictionary(uniqueKeysWithValues: partitions.map { ($0, query) })
+    return try await client.admin.listOffsets(queries, mayBeProvisional: true).compactMapValues(\.offset)
   }
 }

@@ -11,9 +11,7 @@ internal import NewswireClient
 enum Advice {
   static func text(for error: NewswireError) -> String? {
     switch error.reason {
-    case .deadlineExceeded where error.metadata["min_in_sync_replicas"] != nil:
-      return
-        "If the other replicas' disks stay full, set the topic's min.insync.replicas to 1, delete again, and reset it."
+    case .deadlineExceeded where error.lacksReplicas: return nil
     case .unavailable, .deadlineExceeded:
       return error.message.contains("TLS")
         ? "Check --ca, --cert and --key (NEWSWIRE_CA, …), and that --bootstrap names a node's client port."
@@ -33,4 +31,9 @@ enum Advice {
     default: return nil
     }
   }
+}
+
+extension NewswireError {
+  /// True if a partition has fewer replicas in sync than its topic requires.
+  var lacksReplicas: Bool { metadata["min_in_sync_replicas"] != nil }
 }

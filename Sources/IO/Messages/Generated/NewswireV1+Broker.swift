@@ -592,7 +592,8 @@ extension NewswireV1 {
     /// Which offset to look up. Default: the latest.
     public var at: OneOfAt? = nil
     /// A new leader cannot tell where its log ends until enough replicas are in sync, and fails with LEADER_NOT_AVAILABLE.
-    /// With this, it answers for the records that are readable so far, which can be deleted to make room on full disks.
+    /// With this, it counts all records that it has taken over, which become readable unless it fails too. That is meant
+    /// for DeleteRecords, if full disks keep the other replicas out of sync.
     public var mayBeProvisional: Bool = false
 
     /// The message with every field at its default.
@@ -660,8 +661,6 @@ extension NewswireV1 {
     public var leaderEpoch: Int32 = 0
     /// Set if the lookup failed.
     public var error: NewswireV1.ErrorDetail? = nil
-    /// True if the leader cannot tell yet whether more records have been acknowledged than it has looked at.
-    public var provisional: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -674,8 +673,7 @@ extension NewswireV1 {
       offset: Int64? = nil,
       timestampMs: Int64 = 0,
       leaderEpoch: Int32 = 0,
-      error: NewswireV1.ErrorDetail? = nil,
-      provisional: Bool = false
+      error: NewswireV1.ErrorDetail? = nil
     ) {
       self.topic = topic
       self.topicID = topicID
@@ -684,7 +682,6 @@ extension NewswireV1 {
       self.timestampMs = timestampMs
       self.leaderEpoch = leaderEpoch
       self.error = error
-      self.provisional = provisional
     }
   }
 
@@ -1745,7 +1742,6 @@ extension NewswireV1.ListedOffset: WireMessage {
     self.timestampMs = wire.pointee.timestamp_ms
     self.leaderEpoch = wire.pointee.leader_epoch
     self.error = wire.pointee.error.map { .init(wire: $0) }
-    self.provisional = wire.pointee.provisional != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__ListedOffset>, in arena: Arena) {
@@ -1760,7 +1756,6 @@ extension NewswireV1.ListedOffset: WireMessage {
     wire.pointee.timestamp_ms = self.timestampMs
     wire.pointee.leader_epoch = self.leaderEpoch
     if let message = self.error { wire.pointee.error = arena.message(message) }
-    wire.pointee.provisional = self.provisional ? 1 : 0
   }
 }
 

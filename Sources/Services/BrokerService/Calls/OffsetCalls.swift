@@ -20,9 +20,10 @@ extension BrokerCalls {
     let elsewhere = await listElsewhere(request.partitions, context)
     for index in listed.indices where listed[index] == nil { listed[index] = elsewhere[request.partitions[index]] }
     let partitions = try await each(request.partitions, known: listed, share, context) { [self] item, topic, place in
-      try await onLeader(
-        place, context, API.Broker.listOffsets,
-        API.ListOffsetsRequest(partitions: [.init(topicID: topic.id.bytes, partition: item.partition, at: item.at)]),
+      let byID = API.ListOffsetsPartition(
+        topicID: topic.id.bytes, partition: item.partition, at: item.at, mayBeProvisional: item.mayBeProvisional)
+      return try await onLeader(
+        place, context, API.Broker.listOffsets, API.ListOffsetsRequest(partitions: [byID]),
         local: { [self] in try await listOffset(item, place, unless: $0) },
         remote: { try $0.partitions.first.orMissing(\.error) })
     } refused: { item, topic, refusal in
@@ -84,7 +85,7 @@ extension BrokerCalls {
   ) async throws -> API.ListedOffset {
     try await lanes.on(place) { partition, completion in
       if let listed = try partition.listEnd(item) { return completion(.success(listed)) }
-      let bounds = try partition.state.offsets(isComplete: true)
+      let bounds = try partition.bounds(for: item)
       let log = partition.log
       func found(_ result: Result<TimestampedOffset?, LogFailure>) {
         switch result {
@@ -223,10 +224,14 @@ extension LocalPartition {
       let epoch = try state.offsets(isComplete: false).leaderEpoch
       return listed(log.logStartOffset, log.epochs.epoch(at: log.logStartOffset) ?? epoch)
     case nil, .latest(true):
-      let bounds = try state.offsets(isComplete: true)
+      let bounds = try bounds(for: item)
       return listed(bounds.limit, bounds.leaderEpoch)
     default: return nil
     }
+  }
+
+  fileprivate func bounds(for item: NewswireV1.ListOffsetsPartition) throws(Refusal) -> ReadBounds {
+    try item.mayBeProvisional ? state.provisionalOffsets() : state.offsets(isComplete: true)
   }
 
   fileprivate var nothingListed: NewswireV1.ListedOffset {

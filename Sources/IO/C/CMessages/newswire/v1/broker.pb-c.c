@@ -2946,7 +2946,7 @@ const ProtobufCMessageDescriptor newswire__v1__list_offsets_response__descriptor
   (ProtobufCMessageInit) newswire__v1__list_offsets_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__listed_offset__field_descriptors[8] =
+static const ProtobufCFieldDescriptor newswire__v1__listed_offset__field_descriptors[7] =
 {
   {
     "topic",
@@ -3032,25 +3032,12 @@ static const ProtobufCFieldDescriptor newswire__v1__listed_offset__field_descrip
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
-  {
-    "provisional",
-    8,
-    PROTOBUF_C_LABEL_NONE,
-    PROTOBUF_C_TYPE_BOOL,
-    0,   /* quantifier_offset */
-    offsetof(Newswire__V1__ListedOffset, provisional),
-    NULL,
-    NULL,
-    0,             /* flags */
-    0,NULL,NULL    /* reserved1,reserved2, etc */
-  },
 };
 static const unsigned newswire__v1__listed_offset__field_indices_by_name[] = {
   6,   /* field[6] = error */
   5,   /* field[5] = leader_epoch */
   3,   /* field[3] = offset */
   2,   /* field[2] = partition */
-  7,   /* field[7] = provisional */
   4,   /* field[4] = timestamp_ms */
   0,   /* field[0] = topic */
   1,   /* field[1] = topic_id */
@@ -3058,7 +3045,7 @@ static const unsigned newswire__v1__listed_offset__field_indices_by_name[] = {
 static const ProtobufCIntRange newswire__v1__listed_offset__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 8 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor newswire__v1__listed_offset__descriptor =
 {
@@ -3068,7 +3055,7 @@ const ProtobufCMessageDescriptor newswire__v1__listed_offset__descriptor =
   "Newswire__V1__ListedOffset",
   "newswire.v1",
   sizeof(Newswire__V1__ListedOffset),
-  8,
+  7,
   newswire__v1__listed_offset__field_descriptors,
   newswire__v1__listed_offset__field_indices_by_name,
   1,  newswire__v1__listed_offset__number_ranges,

@@ -394,7 +394,6 @@ struct  Newswire__V1__ListedOffset
   int64_t timestamp_ms;
   int32_t leader_epoch;
   Newswire__V1__ErrorDetail *error;
-  protobuf_c_boolean provisional;
   Newswire__V1__ListedOffset__OffsetPresenceCase offset_presence_case;
   union {
     int64_t offset;
@@ -402,7 +401,7 @@ struct  Newswire__V1__ListedOffset
 };
 #define NEWSWIRE__V1__LISTED_OFFSET__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__listed_offset__descriptor) \
-    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, NULL, 0, NEWSWIRE__V1__LISTED_OFFSET__OFFSET_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, {0,NULL}, 0, 0, 0, NULL, NEWSWIRE__V1__LISTED_OFFSET__OFFSET_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__AllocateProducerRequest
