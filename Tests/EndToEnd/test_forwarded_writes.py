@@ -1,6 +1,7 @@
 """Writes for many partitions share a call to their leader, and each still has an outcome of its own."""
 
 import itertools
+import os
 import signal
 import socket
 import threading
@@ -231,6 +232,18 @@ def test_forwarded_writes_count_towards_the_budget_although_a_node_sends_them(tm
             with ThreadPoolExecutor(len(calls)) as pool:
                 errors = [each.exception() for each in [pool.submit(list, call) for call in calls]]
     assert {error and stubs.reason(error) for error in errors} == {None, "RESOURCE_EXHAUSTED"}
+
+
+def test_a_write_that_waits_for_a_leader_does_not_keep_its_broker_from_stopping(tmp_path):
+    with Cluster(tmp_path, "--brokers", "2", "--no-restart") as cluster:
+        until("two brokers", lambda: len(active(cluster)) == 2)
+        cluster.create_topic("t", on=[2])
+        os.kill(cluster.pid("broker-2"), signal.SIGKILL)
+        until("no leader", lambda: not partitions(cluster, "t")[0].HasField("leader_id"))
+        call = cluster.broker(1).Produce.future(keyed("t"), timeout=60)
+        until("its arrival", lambda: cluster.metric("newswire_broker_produce_requests_total") > 0)
+        os.kill(cluster.pid("broker-1"), signal.SIGTERM)
+        assert stubs.reason(call.exception(timeout=12)) == "LEADER_NOT_AVAILABLE"
 
 
 def test_a_stream_with_keys_is_written_once_and_in_order_while_leaders_move_hang_and_die(tmp_path):

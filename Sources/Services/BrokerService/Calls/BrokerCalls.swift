@@ -139,6 +139,9 @@ extension BrokerCalls {
     refusal.reason.suggestsStaleMetadata && view.image.partition(place) != nil
   }
 
+  /// True if another broker leads. One that is stopping holds no other writes: a leader may never come.
+  func isLedElsewhere(_ place: TopicPartition) -> Bool { view.image.partition(place)?.leader ?? id != id }
+
   /// Completes a replica's NOT_LEADER: it does not know its leader's address.
   func withLeaderAddress(_ refusal: Refusal, of place: TopicPartition) -> Refusal {
     guard refusal.reason == .notLeader, refusal.metadata["replica_id"] == nil,

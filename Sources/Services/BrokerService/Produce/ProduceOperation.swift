@@ -391,12 +391,7 @@ final class ProduceOperation {
     guard refusal.reason.comesBeforeAppending || refusal.reason == .outcomeUnknown && writes[index].isNumbered else {
       return false
     }
-    // Waiting for a leader that may never come would keep this broker from stopping.
-    if lane.isStopping, let place = topic?.place(writes[index].partition),
-      lane.image.partition(place)?.leader ?? calls.id == calls.id
-    {
-      return false
-    }
+    if lane.isStopping, let topic, !calls.isLedElsewhere(topic.place(writes[index].partition)) { return false }
     return context.map(calls.routing.mayForward) ?? false
   }
 

@@ -119,7 +119,7 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
-    if abandoned?.isSet == true { return false }
+    if abandoned?.isSet == true || stopping.isSet && !calls.isLedElsewhere(place) { return false }
     // The leader throttles its own clients, but refuses a forwarding broker. A retry that timed out would turn the
     // refusal into an unknown outcome.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
