@@ -105,7 +105,7 @@ struct ChannelCallTests {
     client.stop()
   }
 
-  @Test("a call with a completion ends with the status that it is cancelled with")
+  @Test("a call with a handler ends with the status that it is cancelled with")
   func cancellationWithStatus() async throws {
     let (begun, ended, answered) = (Signal<Void>(), Signal<CallEnd>(), Signal<Status>())
     let server = try await ClearServer { router in
@@ -115,9 +115,10 @@ struct ChannelCallTests {
       }
     }
     let channel = client.channel([server.address.port])
-    let call = channel.unary(Echo.hold, Parcel()) { if case .failure(let status) = $0 { answered.send(status) } }
+    let caller = LoopBound(Caller(answered), on: channel.loop)
+    caller.execute { $0.begin(on: channel) }
     try await begun.next()
-    call.cancel(Status(.unavailable, "given up"))
+    caller.execute { $0.call?.cancel(Status(.unavailable, "given up")) }
     let status = try await answered.next()
     #expect(status.message == "given up" && !status.isUnprocessed)
     #expect(try await ended.next() == .cancelled)
@@ -335,4 +336,23 @@ final class Counter: Sendable {
   private let count = Atomic<Int>(0)
   var value: Int { count.load(ordering: .relaxed) }
   func increment() { count.wrappingAdd(1, ordering: .relaxed) }
+}
+
+/// Makes a call that the server holds, and reports how it ends.
+private final class Caller: ClientStreamHandler {
+  private let ended: Signal<Status>
+  private(set) var call: ClientStreamCall<Parcel, Parcel>?
+
+  init(_ ended: Signal<Status>) { self.ended = ended }
+
+  func begin(on channel: Channel) {
+    call = channel.open(Echo.hold, handler: self)
+    call?.send(Parcel())
+    call?.finishSending()
+  }
+
+  func onHeaders(_ metadata: Metadata) {}
+  func onMessage(_ message: Parcel) {}
+  func onWritable() {}
+  func onClosed(_ status: Status) { ended.send(status) }
 }

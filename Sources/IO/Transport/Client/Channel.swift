@@ -69,11 +69,11 @@ public final class Channel: Sendable {
 
   /// Calls a unary method. `completion` is called exactly once, on the loop and never before this function returns.
   /// Thread-safe.
-  @inlinable @discardableResult
+  @inlinable
   public func unary<Request: Message, Answer: Message>(
     _ method: Method<Request, Answer>, _ request: Request, options: CallOptions = CallOptions(),
     completion: @escaping @Sendable (Result<Response<Answer>, Status>) -> Void
-  ) -> StartedCall {
+  ) {
     unary(method.path, request.encoded(), options) { completion($0.decoded()) }
   }
 
@@ -81,7 +81,7 @@ public final class Channel: Sendable {
   func unary(
     _ path: String, _ message: EncodedMessage, _ options: CallOptions,
     _ completion: @escaping @Sendable (Result<Response<ByteSlice>, Status>) -> Void
-  ) -> StartedCall {
+  ) {
     let call = LoopBound(
       ClientCall(confined, of: self, path: path, options: options, handler: UnaryResponseCollector(completion)),
       on: loop)
@@ -90,7 +90,6 @@ public final class Channel: Sendable {
       call.finishSending()
       call.start()
     }
-    return StartedCall(call: call)
   }
 
   /// Calls a unary method and waits for the response. Cancelling the task cancels the call.
@@ -150,12 +149,4 @@ public final class Channel: Sendable {
     call.start()
     return ClientStreamCall(call)
   }
-}
-
-/// A unary call whose completion may not have run yet.
-public struct StartedCall: Sendable {
-  let call: LoopBound<ClientCall>
-
-  /// Ends the call with `status`, unless it has ended. Thread-safe.
-  public func cancel(_ status: Status) { call.execute { $0.cancel(status) } }
 }
