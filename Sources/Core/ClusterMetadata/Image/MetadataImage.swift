@@ -57,6 +57,9 @@ extension MetadataImage {
   /// The broker `id`; nil if it has never registered or has been removed.
   public func broker(_ id: BrokerID) -> Broker? { brokersByID[id] }
 
+  /// The address at which other nodes reach broker `id`, which is that of its first listener; nil if it is unknown.
+  public func address(of id: BrokerID) -> ListenerAddress? { broker(id)?.registration.listeners.first }
+
   /// All group coordinators that have ever registered, ordered by ID.
   public var groupCoordinators: [GroupCoordinator] { groupCoordinatorsByID.values.sorted { $0.id < $1.id } }
 

@@ -68,7 +68,7 @@ extension BrokerCalls {
     let options = CallRouting.options(context, until: monotonicNow() + CallRouting.formerNodeMax)
     return await withTaskGroup(of: [(API.ListOffsetsPartition, API.ListedOffset)].self) { group in
       for case (let leader?, let share) in shares where leader != id {
-        guard let address = image.broker(leader)?.registration.listeners.first else { continue }
+        guard let address = image.address(of: leader) else { continue }
         let channel = channels.channel(to: address, on: context.loop)
         group.addTask {
           let response = try? await channel.unary(

@@ -56,7 +56,7 @@ struct PartitionEnds: Sendable {
   }
 
   private func channel(to broker: BrokerID, on loop: EventLoop) -> Channel? {
-    view.image.broker(broker)?.registration.listeners.first.map { channels.channel(to: $0, on: loop) }
+    view.image.address(of: broker).map { channels.channel(to: $0, on: loop) }
   }
 
   private func ask(

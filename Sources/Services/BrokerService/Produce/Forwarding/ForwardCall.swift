@@ -154,8 +154,3 @@ final class ForwardCall: ClientStreamHandler {
     retry(writes.indices, after: isAboutCall ? nil : failure)
   }
 }
-
-extension MetadataImage {
-  /// A broker's address for other nodes.
-  fileprivate func address(of id: BrokerID) -> ListenerAddress? { broker(id)?.registration.listeners.first }
-}
