@@ -10,6 +10,9 @@ private func read(_ clock: clockid_t) -> Int64 {
 /// The current time on the clock that keeps running while the machine sleeps (CLOCK_BOOTTIME).
 public func monotonicNow() -> Instant { Instant(read(CLOCK_BOOTTIME)) }
 
+/// The timeout for a request to another node that has until `deadline`. It is never zero, which could mean the default.
+public func timeLeft(until deadline: Instant) -> Duration { max(deadline - monotonicNow(), .milliseconds(1)) }
+
 /// The CPU time of the thread or process to which `clock` belongs; zero if it has ended.
 func processorTime(_ clock: clockid_t) -> Duration {
   var time = timespec()

@@ -1,7 +1,6 @@
 internal import Messages
 internal import Model
 internal import Partition
-internal import Runtime
 
 extension NewswireV1.ProducedPartition {
   /// Says where the records are, unless the caller has not asked for that.
@@ -42,14 +41,10 @@ extension Acks {
   }
 }
 
-extension GoogleProtobuf.Duration {
-  /// The timeout for a request that has until `deadline`. It is never zero, which would mean the default.
-  static func left(until deadline: Instant) -> Self { Self(max(deadline - monotonicNow(), .milliseconds(1))) }
-}
-
 extension Refusal {
   /// The answer to a produce request whose time has run out.
   static func unacknowledged(within patience: Duration) -> Refusal {
-    Refusal(.outcomeUnknown, "the records were not acknowledged within \(patience)")
+    let rounded = Duration.milliseconds(patience.nanoseconds / 1_000_000)
+    return Refusal(.outcomeUnknown, "the records were not acknowledged within \(rounded)")
   }
 }

@@ -118,7 +118,7 @@ final class SharedBatch {
   /// forwarded to a new leader, or fit under a limit that has just been lowered.
   private func separate(after refusal: Refusal) {
     guard let records = records.all() else { return refuse(refusal) }
-    let left = GoogleProtobuf.Duration.left(until: deadline)
+    let left = GoogleProtobuf.Duration(timeLeft(until: deadline))
     for (call, share) in shares {
       let request = NewswireV1.ProduceRequest(
         topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire, timeout: left,

@@ -77,8 +77,7 @@ extension GroupCalls {
       throw Refusal(.coordinatorNotAvailable, "group coordinator \(owner) has no address")
     }
     let channel = channels.channel(to: address, on: context.loop)
-    let timeout = context.deadline.map { max($0 - monotonicNow(), .milliseconds(1)) } ?? .seconds(10)
-    var options = CallOptions(timeout: timeout)
+    var options = CallOptions(timeout: context.deadline.map(timeLeft) ?? .seconds(10))
     options.metadata.add(Self.ownershipKey, ownership(in: image))
     var request = request
     var groups: [API.GroupListing] = []

@@ -152,7 +152,7 @@ public struct CallRouting: Sendable {
   public static func options(_ context: CallContext, until deadline: Instant?) -> CallOptions {
     var metadata = context.metadata
     metadata.add(callerKey, context.peer.map { "\($0)" } ?? "")
-    return CallOptions(timeout: deadline.map { max($0 - monotonicNow(), .milliseconds(1)) }, metadata: metadata)
+    return CallOptions(timeout: deadline.map(timeLeft), metadata: metadata)
   }
 }
 

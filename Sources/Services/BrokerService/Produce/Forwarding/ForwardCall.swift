@@ -78,7 +78,8 @@ final class ForwardCall: ClientStreamHandler {
 
   private func request() -> NewswireInternalV1.ForwardRequest {
     var request = NewswireInternalV1.ForwardRequest(
-      topicID: topic.id, acks: terms.acks.wire, timeout: .left(until: origin.deadline), leaderEpoch: terms.leaderEpoch)
+      topicID: topic.id, acks: terms.acks.wire, timeout: .init(timeLeft(until: origin.deadline)),
+      leaderEpoch: terms.leaderEpoch)
     var batches: [ByteSlice] = []
     for case let write? in writes {
       request.partitions.append(write.forwarding.place.partition.rawValue)

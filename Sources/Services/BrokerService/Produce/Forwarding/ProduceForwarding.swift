@@ -155,7 +155,8 @@ struct ProduceForwarding: Sendable {
 
   private func request() -> NewswireV1.ProduceRequest {
     NewswireV1.ProduceRequest(
-      topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire, timeout: .left(until: deadline),
+      topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire,
+      timeout: .init(timeLeft(until: deadline)),
       leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
   }
 }
