@@ -7,6 +7,7 @@ struct GroupCoordinatorMetrics: Sendable {
   let records: Counter
   let reloads: Counter
   let shards: Gauge
+  let loadingShards: Gauge
 
   init(_ metrics: Metrics) {
     requests = metrics.counter(
@@ -19,5 +20,9 @@ struct GroupCoordinatorMetrics: Sendable {
     reloads = metrics.counter(
       CounterDescription("newswire_group_coordinator_reloads_total", "Shards reloaded after a failed write."))
     shards = metrics.gauge(GaugeDescription("newswire_group_coordinator_shards", "Shards owned by this node."))
+    loadingShards = metrics.gauge(
+      GaugeDescription(
+        "newswire_group_coordinator_shards_loading",
+        "Those of them that are being loaded, and serve no group meanwhile."))
   }
 }

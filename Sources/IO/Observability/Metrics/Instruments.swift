@@ -24,6 +24,8 @@ public final class Gauge: Sendable {
 
   /// Sets the value.
   public func set(_ value: Int) { level.store(value, ordering: .relaxed) }
+  /// Adds to the value, or subtracts if negative.
+  public func add(_ amount: Int) { level.wrappingAdd(amount, ordering: .relaxed) }
   /// The current value.
   public var value: Int { level.load(ordering: .relaxed) }
 }

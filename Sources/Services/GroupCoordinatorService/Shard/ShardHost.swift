@@ -35,6 +35,9 @@ final class ShardHost {
   /// When the first of the latest failures in a row was.
   private var failingSince: Instant?
   private var isClosed = false
+  private var isLoading = false {
+    didSet { if isLoading != oldValue { metrics.loadingShards.add(isLoading ? 1 : -1) } }
+  }
   private var timer: LoopTimer?
   /// The current call to the log, and the leader of its partition when the call began.
   private var call: (task: Task<Void, Never>, leader: BrokerID?)?
@@ -140,6 +143,7 @@ final class ShardHost {
         isClosed = true
       }
     }
+    isLoading = !isClosed && !core.isActive
     armTimer()
     writeNext()
   }
