@@ -1,5 +1,6 @@
 """Compacted topics as a client sees them: a reader ends up with the latest value of each key."""
 
+import ctypes
 import json
 import random
 import time
@@ -246,3 +247,24 @@ def test_a_batch_that_its_codec_would_grow_beyond_a_message_can_still_be_read(cl
     assert [record.value for record in read_records(cluster, name)[:2]] == [value, value]
     # A client accepts 4 MiB.
     assert read_answers(cluster, name, types.RECORDS_FORM_BATCHES)
+
+
+def zstd_hard(plain):
+    """Compresses at level 17."""
+    packed = ctypes.create_string_buffer(len(plain))
+    size = ctypes.c_size_t(len(plain))
+    return packed[: ctypes.CDLL("libzstd.so.1").ZSTD_compress(packed, size, bytes(plain), size, 17)]
+
+
+def test_the_swift_client_reads_a_batch_that_even_zstd_grows_beyond_a_message(cluster, name):
+    cluster.create_topic(name, **COMPACT, **{"retention.ms": "-1", "max.message.bytes": "4000000"})
+    # Only a high level finds most of these pieces again.
+    pieces = [random.randbytes(100) for _ in range(20_000)]
+    values = [b"".join(random.choices(pieces, k=10_000)) for _ in range(10)]
+    records = [kafka.Record(b"old", b"a"), *(kafka.Record(value, b"%d" % key) for key, value in enumerate(values))]
+    produce_batches(cluster, name, kafka.encode(records, codec=4, compress=zstd_hard))
+    for _ in range(2):
+        produce_batches(cluster, name, kafka.encode([kafka.Record(random.randbytes(17_000), b"a")]))
+    until("a larger batch", lambda: all(log.size_bytes > 4_300_000 for log in every_log(cluster, name)))
+    done = cluster.run("consume", name, "--until-end", seconds=30)
+    assert done.returncode == 0 and done.stdout.startswith(b"\n".join(values)), done.stderr

@@ -82,7 +82,9 @@ final class Cluster: Sendable {
         return NewswireError(.outcomeUnknown, "the call may or may not have taken effect: \(error.message)")
       }
       let isKnown = try await self.run(self.link) { link in role.map { !link.cache.nodes($0).isEmpty } ?? true }
-      guard error.reason == .unsupported, !isKnown, let role else { return error }
+      guard let role else { return error }
+      guard !isKnown else { return error.naming(role) }
+      guard error.reason == .unsupported else { return error }
       // No node with that role was known, so another was asked. Check whether one has joined since.
       try await self.learnNodes(timeout, again: true)
       return .nobody(role)
@@ -123,7 +125,9 @@ final class Cluster: Sendable {
     let deadline = ContinuousClock.now + min(timeout ?? patience, patience)
     let pause = RetryBackoff()
     var random = SystemRandom()
-    var attempt = 0
+    var round = 0
+    // The candidates can change their order meanwhile.
+    var tried: [Channel] = []
     var previous: NewswireError?
     while true {
       try Task.checkCancellation()
@@ -136,24 +140,27 @@ final class Cluster: Sendable {
       // A node that hangs must leave time for another one.
       let hasOthers = isIdempotent && candidates.count > 1
       let options = CallOptions(timeout: hasOthers ? min(left, max(left * 0.5, .seconds(5))) : left)
+      let untried = candidates.filter { candidate in !tried.contains { $0 === candidate } }
+      let channel = untried.first ?? candidates[0]
       let failure: NewswireError
       do {
-        return try await candidates[attempt % candidates.count].unary(method, request, options: options)
+        return try await channel.unary(method, request, options: options)
       } catch {
         try Task.checkCancellation()
         failure = try await explain(NewswireError(error))
       }
-      attempt += 1
       guard failure.isRetriable || failure.reason == .deadlineExceeded else { throw failure }
       // Try the other nodes immediately, then pause before the next round.
-      let round = attempt % candidates.count == 0 ? attempt / candidates.count : 0
-      let delay = round == 0 ? .zero : pause.delay(attempt: round, using: &random)
+      tried.append(channel)
+      if untried.allSatisfy({ $0 === channel }) { (tried, round) = ([], round + 1) }
+      let delay = tried.isEmpty ? pause.delay(attempt: round, using: &random) : .zero
       guard .now + delay < deadline else {
         // The last attempt had little time left, so the previous failure is more informative.
         throw failure.reason == .deadlineExceeded && previous?.reason == .unavailable ? previous! : failure
       }
       previous = failure
       link.execute { link in
+        link.noteFailure(on: channel)
         link.willRetry(after: failure)
         if failure.reason == .unavailable || failure.reason == .deadlineExceeded { link.refreshNodes() }
       }

@@ -22,6 +22,8 @@ final class ClusterLink {
 
   /// How long to avoid an unreachable broker and reach it through another node.
   private static let detour: Duration = .seconds(3)
+  /// How long the first connection may take before the other bootstrap nodes are tried alongside.
+  private static let headStart: Duration = .milliseconds(300)
 
   let configuration: ClientConfiguration
   let loop: EventLoop
@@ -29,10 +31,13 @@ final class ClusterLink {
   private(set) var isClosed = false
   /// True once a node has returned metadata.
   private var hasContact = false
+  private var isRaceScheduled = false
   private let bootstrap: [NodeAddress]
   private let tls: TLSContext?
   private var channels: [NodeAddress: Channel] = [:]
   private var detours: [NodeAddress: Instant] = [:]
+  /// The brokers that have been needed in vain since the nodes last changed.
+  private var unreached: Set<Int32> = []
   /// The direct routes looked up since the nodes last changed.
   private var directRoutes: [Int32: Route] = [:]
   /// The streams for small writes on those routes.
@@ -76,6 +81,11 @@ final class ClusterLink {
 
   /// The channel to an address, opened if necessary.
   func channel(_ address: NodeAddress) -> Channel {
+    if !hasContact { raceBootstrapSoon() }
+    return open(address)
+  }
+
+  private func open(_ address: NodeAddress) -> Channel {
     if let channel = channels[address] { return channel }
     var options = ChannelOptions()
     // Short enough to reach another node in time if one accepts connections but hangs.
@@ -84,6 +94,8 @@ final class ClusterLink {
     options.streamWindowBytes = 4 << 20
     options.connectionWindowBytes = 32 << 20
     options.closeGrace = .zero
+    // Compaction can enlarge a batch that was compressed well, at worst to the 64 MiB of its records.
+    options.messageBytesMax = 65 << 20
     // Consumers limit what they receive, and an application may keep it for as long as it likes.
     options.usesMemoryBudget = false
     // A node that hangs cannot say that others have taken over. Any incoming data counts as a sign of life.
@@ -95,11 +107,38 @@ final class ClusterLink {
     return channel
   }
 
+  /// Calls all bootstrap nodes unless the informant is connected soon. One after the other, a few that hang would use
+  /// up the time for the first contact.
+  private func raceBootstrapSoon() {
+    guard bootstrap.count > 1, !isRaceScheduled else { return }
+    isRaceScheduled = true
+    loop.schedule(after: Self.headStart) { [weak self] in
+      guard let self else { return }
+      isRaceScheduled = false
+      guard !isClosed, !hasContact, channels[informant]?.isReady != true else { return }
+      let me = LoopBound(self, on: loop)
+      for address in bootstrap where address != informant {
+        open(address).unary(NewswireV1.Metadata.describeCluster, .init(), options: CallOptions(timeout: .seconds(5))) {
+          if case .success = $0 { me.value.hasWonRace(address) }
+        }
+      }
+    }
+  }
+
+  /// Makes a node the informant, and fails the calls that wait for a connection elsewhere. They are retried.
+  private func hasWonRace(_ address: NodeAddress) {
+    guard !hasContact, channels[informant]?.isReady != true else { return }
+    informant = address
+    for (other, channel) in channels where !channel.isReady { channels.removeValue(forKey: other)?.close() }
+  }
+
   /// The nodes to ask, in order of preference: those with the given role, or, if none is known or `role` is nil, the
-  /// bootstrap nodes and then all others.
+  /// informant, the bootstrap nodes and then all others.
   func channels(_ role: MetadataCache.Role?) -> [Channel] {
     let known = role.map { cache.nodes($0).map(\.address) } ?? []
-    return (known.isEmpty ? bootstrap + knownElsewhere : known).map { channel($0) }
+    guard known.isEmpty else { return known.map { channel($0) } }
+    let all = bootstrap + knownElsewhere
+    return (all.filter { $0 == informant } + all.filter { $0 != informant }).map { channel($0) }
   }
 
   /// The node whose turn comes after `address`.
@@ -112,6 +151,11 @@ final class ClusterLink {
   /// Stops asking a node for metadata, in favour of `other` or else the next one.
   func replaceInformant(_ address: NodeAddress, by other: NodeAddress? = nil) {
     if informant == address { informant = other ?? node(after: address) }
+  }
+
+  /// Notes that a call has failed. Before the first contact, another node gets its turn, and may have to race.
+  func noteFailure(on channel: Channel) {
+    if !hasContact, channels[informant] === channel { replaceInformant(informant) }
   }
 
   /// Called when the informant does not know a topic that is waited for. It may be cut off.
@@ -134,7 +178,7 @@ final class ClusterLink {
     let others = cache.nodes(.broker).filter { $0.id != broker && $0.isActive }.map(\.address)
     let detour = others.first { detours[$0] == nil }
     if detour == nil, let address { return Route(channel: channel(address), isDirect: true) }
-    return Route(channel: channel(detour ?? bootstrap[0]), isDirect: false)
+    return Route(channel: channel(detour ?? informant), isDirect: false)
   }
 
   /// The stream for small writes to a broker, which `channel` leads to directly; nil if it has failed.
@@ -148,7 +192,21 @@ final class ClusterLink {
   /// Notes that a broker could not be reached directly.
   func noteUnreachable(_ broker: Int32) {
     guard let address = cache.address(.broker, broker) else { return }
+    unreached.insert(broker)
     if cache.nodes(.broker).contains(where: { $0.id != broker }) { detours[address] = loop.now + Self.detour }
+  }
+
+  /// Called again and again while no coordinator answers. Calls for a broker that has failed then wait in other brokers,
+  /// without an error that would tell why.
+  func noteNoCoordinator() {
+    let missing = cache.nodes(.broker).first {
+      $0.isActive && unreached.contains($0.id) && channels[$0.address]?.isReady != true
+    }
+    guard let broker = missing?.id else { return }
+    willRetry(
+      after: NewswireError(
+        .unavailable, "broker \(broker) cannot be reached, and no coordinator answers that could replace it",
+        isRetriable: true))
   }
 
   // MARK: Metadata
@@ -172,6 +230,7 @@ final class ClusterLink {
   private func forgetChannels() {
     directRoutes = [:]
     produceStreams = [:]
+    unreached = []
     let known = Set(cache.nodes.map(\.address)).union(bootstrap)
     for address in channels.keys where !known.contains(address) { channels.removeValue(forKey: address)?.close() }
     detours = detours.filter { known.contains($0.key) && $0.value > loop.now }

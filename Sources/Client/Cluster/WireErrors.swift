@@ -34,15 +34,18 @@ extension NewswireError {
 
   /// The error when no node with the given role is known.
   static func nobody(_ role: MetadataCache.Role) -> NewswireError {
-    let name =
-      switch role {
-      case .coordinator: "coordinator"
-      case .broker: "broker"
-      case .groupCoordinator: "group coordinator"
-      }
-    return NewswireError(
+    NewswireError(
       role == .broker ? .brokerNotAvailable : .coordinatorNotAvailable,
-      "the cluster has no \(name) at the moment; start one", isRetriable: true)
+      "the cluster has no \(role.name) at the moment; start one", isRetriable: true)
+  }
+
+  /// This error of a call to the known nodes of a role. If they cannot be reached, it names the role, also in its metadata.
+  func naming(_ role: MetadataCache.Role) -> NewswireError {
+    guard reason == .unavailable else { return self }
+    var named = NewswireError(
+      reason, "no \(role.name) answers: \(message)", isRetriable: isRetriable, metadata: ["role": role.name])
+    named.isUnprocessed = isUnprocessed
+    return named
   }
 
   /// The leader named in a refusal, if any.
@@ -51,6 +54,16 @@ extension NewswireError {
       let epoch = metadata["leader_epoch"].flatMap({ Int32($0) })
     else { return nil }
     return (id, epoch)
+  }
+}
+
+extension MetadataCache.Role {
+  fileprivate var name: String {
+    switch self {
+    case .coordinator: "coordinator"
+    case .broker: "broker"
+    case .groupCoordinator: "group coordinator"
+    }
   }
 }
 

@@ -56,6 +56,9 @@ public final class Channel: Sendable {
     core.execute { $0.close() }
   }
 
+  /// True if a call would be sent at once. Ask on the channel's loop.
+  public var isReady: Bool { core.value.state == .ready }
+
   /// The current state.
   public var state: ChannelState {
     get async {
