@@ -118,6 +118,12 @@ def test_keys_are_split_off_and_printed_and_headers_are_added(newswire, topic):
     assert record["headers"] == [{"key": "a", "value": "1"}, {"key": "b", "value": ""}]
 
 
+def test_a_record_without_a_time_can_be_copied(newswire, topic):
+    """Kafka's clients write -1 for that."""
+    assert newswire("produce", topic, "--format", "json", stdin='{"value":"a","timestamp_ms":-1}')[0] == 0
+    assert json.loads(everything(newswire, topic, "--format", "json"))["timestamp_ms"] == -1
+
+
 def test_reading_begins_where_one_says(newswire, topic):
     for number in range(3):
         stamp = 1_700_000_000_000 + number * 60_000

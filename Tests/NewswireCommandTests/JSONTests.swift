@@ -76,7 +76,7 @@ struct JSONTests {
       ("[]", "JSON object"), (##"{"vlaue":"a"}"##, "no member \"vlaue\""), (##"{"value":1}"##, "text or null"),
       (##"{"key":"a","key_base64":"AA"}"##, "exclude each other"), (##"{"value_base64":"?"}"##, "not base64"),
       (##"{"headers":{}}"##, "list"), (##"{"headers":[{"value":"x"}]}"##, "header is an object"),
-      (##"{"timestamp_ms":-1}"##, "milliseconds"), (##"{"timestamp_ms":"now"}"##, "milliseconds"),
+      (##"{"timestamp_ms":1.5}"##, "milliseconds"), (##"{"timestamp_ms":"now"}"##, "milliseconds"),
     ])
   func noRecords(text: String, words: String) {
     let error = #expect(throws: LineRecords.Problem.self) { try record(text) }

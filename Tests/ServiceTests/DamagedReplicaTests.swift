@@ -119,8 +119,8 @@ extension BrokerReplicationTests {
       try await cluster.start(.broker(1))
       let channel = try await cluster.channel(.broker(1))
       try await until("the broker says what is wrong") {
-        let logs = try await channel.unary(API.Broker.describeLogs, API.DescribeLogsRequest(), options: options()).logs
-        return logs.contains { $0.topic == "t" && $0.error?.message.contains(reason) == true }
+        let answer = try? await channel.unary(API.Broker.describeLogs, API.DescribeLogsRequest(), options: options())
+        return answer?.logs.contains { $0.topic == "t" && $0.error?.message.contains(reason) == true } == true
       }
       try await until("nobody leads") { try await state(cluster, 0).leader == nil }
       await #expect(throws: Status.self) { try await values(cluster, 0, through: .broker(1), within: 2) }

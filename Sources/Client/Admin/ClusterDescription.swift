@@ -8,11 +8,14 @@ public struct ClusterDescription: Hashable, Sendable {
   public let nodes: [NodeDescription]
   /// The active coordinator; nil if there is none.
   public let activeCoordinatorID: Int32?
+  /// True if the node that has answered cannot reach a coordinator. What it says of nodes and topics may be outdated.
+  public let isOutOfTouch: Bool
 
   init(_ message: NewswireV1.DescribeClusterResponse) {
     id = message.clusterID
     nodes = message.nodes.map { NodeDescription($0) }
     activeCoordinatorID = message.activeCoordinatorID
+    isOutOfTouch = message.outOfTouch
   }
 }
 
@@ -136,7 +139,7 @@ public struct LogDescription: Hashable, Sendable {
   public let folder: LogFolder?
   /// Why the replica is out of use; nil if it is in use. With an error, the other values are meaningless.
   public let error: NewswireError?
-  /// The state of log compaction; nil if the topic is not compacted.
+  /// The state of log compaction; nil unless the topic is compacted, or a part of the log has been.
   public let compaction: LogCompaction?
   /// The state of the scrub that checks the log for corruption on disk; nil if none has run since the broker started.
   public let scrub: LogScrub?

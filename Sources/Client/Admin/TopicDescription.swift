@@ -44,6 +44,8 @@ public struct PartitionDescription: Hashable, Sendable {
   public let offlineReplicas: [Int32]
   /// The brokers that will hold the partition after the current move; empty if none is in progress.
   public let targetReplicas: [Int32]
+  /// True after the metadata was restored from a backup, until all replicas are back and the most complete one leads.
+  public let isInDoubt: Bool
 
   init(_ message: NewswireV1.PartitionDescription) {
     partition = message.partition
@@ -54,6 +56,7 @@ public struct PartitionDescription: Hashable, Sendable {
     eligibleLeaders = message.eligibleLeaders
     offlineReplicas = message.offlineReplicas
     targetReplicas = message.targetReplicas
+    isInDoubt = message.inDoubt
   }
 }
 

@@ -12,6 +12,7 @@ enum BrokerCommands {
   private static let pause = Duration.milliseconds(500)
   /// How long every remaining replica may be stuck before waiting ends. A broker that is restarting is back by then.
   private static let patience = Duration.seconds(20)
+  private static let progressInterval = Duration.seconds(15)
 
   static let drain = Command(
     "drain", summary: "move a broker's leaderships, then its replicas, to other brokers",
@@ -62,8 +63,15 @@ enum BrokerCommands {
     _ broker: Int32, _ first: BrokerDrain, _ client: NewswireClient
   ) async throws -> BrokerDrain {
     var left = first
-    var lastMoving = monotonicNow()
+    let began = monotonicNow()
+    var (lastMoving, lastTold) = (began, began)
     while left.replicasLeft > 0 {
+      if monotonicNow() - lastTold >= progressInterval {
+        lastTold = monotonicNow()
+        StandardStreams.warn(
+          "After \(Int((lastTold - began).seconds)) s, broker \(broker) holds \(left.replicasLeft) of "
+            + "\(first.replicasLeft) replicas; 'newswire partitions list --unhealthy' shows those being copied.")
+      }
       if left.replicasLeft > left.replicasStuck { lastMoving = monotonicNow() }
       guard monotonicNow() - lastMoving < patience else { return left }
       try await Task.sleep(for: pause)

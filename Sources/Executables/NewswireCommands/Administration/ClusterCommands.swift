@@ -17,8 +17,9 @@ enum ClusterCommands {
         text: "cluster             \(cluster.id)\nactive coordinator  \(shown(active))\n\n\(table(cluster.nodes).text)",
         json: [
           "cluster_id": .string(cluster.id), "active_coordinator": JSON(active),
-          "nodes": .array(cluster.nodes.map { .object(members($0)) }),
+          "out_of_touch": .bool(cluster.isOutOfTouch), "nodes": .array(cluster.nodes.map { .object(members($0)) }),
         ])
+      cluster.warnIfOutdated()
     })
 
   private static let disks = CommandFlag("disks", help: "ask each broker for its disk folders and logs")
@@ -32,14 +33,18 @@ enum ClusterCommands {
     ],
     subcommands: [BrokerCommands.drain, BrokerCommands.remove],
     action: inCluster { client, arguments in
-      let nodes = try await client.admin.brokers()
-      if arguments.contains(disks) { return try await showDisks(of: nodes, client, arguments) }
+      let cluster = try await client.admin.describeCluster()
+      defer { cluster.warnIfOutdated() }
+      let nodes = cluster.nodes.filter { $0.role == .broker }
+      // Without the coordinator, brokers that are down still count as active.
+      let timeout = cluster.isOutOfTouch ? ReplicaSurvey.patience : nil
+      if arguments.contains(disks) { return try await showDisks(of: nodes, within: timeout, client, arguments) }
       try arguments.show(table: table(nodes), json: .array(nodes.map { .object(members($0)) }))
     })
 
   /// Shows what the brokers that answer hold, and only then fails if a live one has not.
   private static func showDisks(
-    of nodes: [NodeDescription], _ client: NewswireClient, _ arguments: Arguments
+    of nodes: [NodeDescription], within timeout: Duration?, _ client: NewswireClient, _ arguments: Arguments
   ) async throws {
     var folders = Table([
       ("BROKER", .right), ("FOLDER", .left), ("DISK", .right), ("FREE", .right), ("LOGS", .right), ("SIZE", .right),
@@ -53,7 +58,7 @@ enum ClusterCommands {
         continue
       }
       do {
-        let held = try await client.admin.describeLogs(broker: node.id)
+        let held = try await client.admin.describeLogs(broker: node.id, timeout: timeout)
         for folder in held.folders {
           let logs = held.logs.filter { $0.folder?.path == folder.path }
           folders.add(
@@ -62,7 +67,8 @@ enum ClusterCommands {
         }
         values.append(json(node, held))
       } catch let error as NewswireError {
-        folders.add("\(node.id)", absent, absent, absent, absent, absent, "does not answer")
+        let state = error.reason == .coordinatorNotAvailable ? "waits for the coordinator" : "does not answer"
+        folders.add("\(node.id)", absent, absent, absent, absent, absent, state)
         values.append(json(node, nil))
         failures.append("broker \(node.id): \(error)")
       }
@@ -113,4 +119,16 @@ enum ClusterCommands {
       members(node)
         + [("folders", folders), ("logs", logs)].map { .init(name: $0, value: $1.map(JSON.array) ?? .null) })
   }
+}
+
+extension ClusterDescription {
+  /// Why a description of nodes or partitions cannot be trusted; nil if it can.
+  var doubt: String? {
+    guard isOutOfTouch else { return nil }
+    return
+      "This may be outdated: the node that has answered cannot reach the coordinator, and has heard of no failures "
+      + "since. Start the coordinator, or ask another node with --bootstrap."
+  }
+
+  func warnIfOutdated() { if let doubt { StandardStreams.warn(doubt) } }
 }

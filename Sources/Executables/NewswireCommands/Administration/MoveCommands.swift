@@ -11,7 +11,7 @@ enum MoveCommands {
     "reassign", summary: "move partitions to other brokers",
     details: """
       New replicas are added and catch up; the old ones are removed once the new ones are in sync. The first broker is \
-      the preferred leader. Only some partitions move at a time; the others wait. 'newswire partitions list' shows the \
+      the preferred leader. Only some partitions move at a time; the others wait. 'newswire partitions describe' shows the \
       progress. Unless the coordinator's balance.enabled is off, it moves replicas again that are spread very unevenly.
       """,
     arguments: [moves], options: [cancel, CommonOptions.dryRun, CommonOptions.output],

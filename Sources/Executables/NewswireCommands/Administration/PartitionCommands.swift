@@ -3,10 +3,16 @@ internal import NewswireClient
 
 /// `newswire partitions`.
 enum PartitionCommands {
+  /// A partition with its topic's name, and what its brokers have reported as wrong.
+  typealias Row = (topic: String, partition: PartitionDescription, problems: [Int32: String])
+
   private static let topics = CommandArgument(
     "TOPIC", .text, count: .any, help: "the topics' names; default: all topics")
   private static let unhealthy = CommandFlag(
-    "unhealthy", help: "only partitions without a leader or with replicas out of sync")
+    "unhealthy",
+    help:
+      "only partitions without a leader, or with a replica that is out of sync, damaged or silent; fails if the "
+      + "coordinator cannot be reached")
 
   static let command = Command(
     "partitions", summary: "show, verify and move partitions, delete old records, elect leaders",
@@ -27,13 +33,32 @@ enum PartitionCommands {
       let found =
         try await names.isEmpty
         ? client.admin.listTopics(includeInternal: true) : client.admin.describeTopics(names)
-      let partitions = found.flatMap { topic in topic.partitions.map { (topic.name, $0) } }
-        .filter { !arguments.contains(unhealthy) || !isHealthy($0.1) }
-      try arguments.show(
-        table: table(partitions),
-        json: .array(
-          partitions.map { .object([.init(name: "topic", value: .string($0.0))] + members($0.1)) }))
+      let cluster = try await client.admin.describeCluster()
+      let rows =
+        await arguments.contains(unhealthy)
+        ? unhealthyRows(of: found, named: names, in: cluster, client)
+        : found.flatMap { topic in topic.partitions.map { (topic.name, $0, [:]) } }
+      let values = rows.map { topic, partition, problems -> JSON in
+        .object([.init(name: "topic", value: .string(topic))] + members(partition) + [stateMember(partition, problems)])
+      }
+      try arguments.show(table: table(rows), json: .array(values))
+      // An empty list would tell a script to go on with the next restart.
+      if arguments.contains(unhealthy), let doubt = cluster.doubt { throw CommandError(doubt) }
+      cluster.warnIfOutdated()
     })
+
+  /// The partitions that need attention. The brokers are asked too: the metadata does not tell that an only replica is damaged.
+  private static func unhealthyRows(
+    of topics: [TopicDescription], named names: [String], in cluster: ClusterDescription, _ client: NewswireClient
+  ) async -> [Row] {
+    let brokers = cluster.nodes.filter { $0.role == .broker && $0.state != .fenced }.map(\.id)
+    let survey = await ReplicaSurvey(of: names, on: Set(brokers), client)
+    return topics.flatMap { topic in topic.partitions.map { (topic.name, $0, survey.problems(of: $0, in: topic.name)) }
+    }
+    .filter { _, partition, problems in
+      partition.leader == nil || partition.inSyncReplicas.count < partition.replicas.count || !problems.isEmpty
+    }
+  }
 
   private static let describe = Command(
     "describe", summary: "show the offsets and state of a topic's partitions", arguments: [CommonOptions.topic],
@@ -42,8 +67,10 @@ enum PartitionCommands {
     action: inCluster { client, arguments in
       let name = arguments.value(CommonOptions.topic)
       let topics = try await client.admin.describeTopics([name])
-      let (logs, silent) = await Self.logs(of: name, on: Set(topics.flatMap(\.partitions).flatMap(\.replicas)), client)
-      let isCompacted = logs.values.contains { $0.values.contains { $0.compaction != nil } }
+      let cluster = try await client.admin.describeCluster()
+      defer { cluster.warnIfOutdated() }
+      let survey = await ReplicaSurvey(of: [name], on: Set(topics.flatMap(\.partitions).flatMap(\.replicas)), client)
+      let isCompacted = survey.logs.values.contains { $0.values.contains { $0.compaction != nil } }
       var columns: [(title: String, alignment: Table.Alignment)] = [
         ("PARTITION", .right), ("LEADER", .right), ("EPOCH", .right), ("FIRST OFFSET", .right), ("END OFFSET", .right),
         (isCompacted ? "OFFSETS" : "RECORDS", .right), ("REPLICAS", .left), ("IN SYNC", .left), ("STATE", .left),
@@ -53,13 +80,12 @@ enum PartitionCommands {
       var table = Table(columns)
       var values: [JSON] = []
       for partition in topics.flatMap(\.partitions) {
-        let replicas = logs[partition.partition] ?? [:]
+        let replicas = survey.logs[TopicPartition(name, partition.partition)] ?? [:]
         let leading = partition.leader.flatMap { replicas[$0] }.flatMap { $0.error == nil ? $0 : nil }
         let first = leading?.logStartOffset
         let end = leading?.highWatermark
         let count = leading.map { $0.highWatermark - $0.logStartOffset }
-        var problems = replicas.compactMapValues(\.problem)
-        for broker in silent where !partition.offlineReplicas.contains(broker) { problems[broker] = "does not answer" }
+        let problems = survey.problems(of: partition, in: name)
         let row = [
           "\(partition.partition)", shown(partition.leader), "\(partition.leaderEpoch)", shown(first), shown(end),
           shown(count), numbersText(partition.replicas), numbersText(partition.inSyncReplicas),
@@ -70,7 +96,7 @@ enum PartitionCommands {
           .object(
             members(partition) + [
               .init(name: "first_offset", value: JSON(first)), .init(name: "end_offset", value: JSON(end)),
-              .init(name: "state", value: .string(state(partition, problems))),
+              stateMember(partition, problems),
               .init(name: "compaction", value: CompactionText.json(replicas)),
               .init(name: "scrub", value: ScrubText.json(replicas)),
             ]))
@@ -79,15 +105,15 @@ enum PartitionCommands {
     })
 
   /// A table of partitions with their topics' names.
-  static func table(_ partitions: [(String, PartitionDescription)]) -> Table {
+  static func table(_ rows: [Row]) -> Table {
     var table = Table([
       ("TOPIC", .left), ("PARTITION", .right), ("LEADER", .right), ("EPOCH", .right), ("REPLICAS", .left),
       ("IN SYNC", .left), ("STATE", .left),
     ])
-    for (topic, partition) in partitions {
+    for (topic, partition, problems) in rows {
       table.add(
         topic, "\(partition.partition)", shown(partition.leader), "\(partition.leaderEpoch)",
-        numbersText(partition.replicas), numbersText(partition.inSyncReplicas), state(partition))
+        numbersText(partition.replicas), numbersText(partition.inSyncReplicas), state(partition, problems))
     }
     return table
   }
@@ -106,23 +132,13 @@ enum PartitionCommands {
     ]
   }
 
-  private static func isHealthy(_ partition: PartitionDescription) -> Bool {
-    partition.leader != nil && partition.inSyncReplicas.count >= partition.replicas.count
+  private static func stateMember(_ partition: PartitionDescription, _ problems: [Int32: String]) -> JSON.Member {
+    .init(name: "state", value: .string(state(partition, problems)))
   }
 
   /// A partition's state in words; `problems` are the errors that its brokers have reported.
-  static func state(_ partition: PartitionDescription, _ problems: [Int32: String] = [:]) -> String {
-    var words: [String] = []
-    if partition.leader == nil {
-      let present = partition.replicas.filter { !partition.offlineReplicas.contains($0) }
-      words.append(
-        !partition.eligibleLeaders.isEmpty
-          ? "no leader until an eligible replica is back"
-          : present.isEmpty
-            ? "no leader"
-            : "no leader; if this persists, broker \(numbersText(present)) lacks acknowledged records, and only "
-              + "`newswire partitions elect --unclean` can make it lead")
-    }
+  private static func state(_ partition: PartitionDescription, _ problems: [Int32: String]) -> String {
+    var words = partition.leader == nil ? [whyWithoutLeader(partition)] : []
     if !partition.targetReplicas.isEmpty { words.append("moving to \(numbersText(partition.targetReplicas))") }
     for broker in partition.replicas {
       if let problem = problems[broker] {
@@ -136,23 +152,16 @@ enum PartitionCommands {
     return words.isEmpty ? "ok" : words.joined(separator: "; ")
   }
 
-  /// The brokers' descriptions of a topic's replicas, by partition and broker, and the brokers that gave none.
-  static func logs(
-    of topic: String, on brokers: Set<Int32>, _ client: NewswireClient
-  ) async -> (logs: [Int32: [Int32: LogDescription]], silent: [Int32]) {
-    var (logs, silent): ([Int32: [Int32: LogDescription]], [Int32]) = ([:], [])
-    for broker in brokers.sorted() {
-      let held = try? await client.admin.describeLogs(broker: broker, topics: [topic], timeout: .seconds(3))
-      if held == nil { silent.append(broker) }
-      for log in held?.logs ?? [] { logs[log.partition.partition, default: [:]][broker] = log }
+  private static func whyWithoutLeader(_ partition: PartitionDescription) -> String {
+    guard !partition.isInDoubt else {
+      return "no leader until all of its brokers are back and have been compared, as the metadata is from a backup"
     }
-    return (logs, silent)
-  }
-}
-
-extension LogDescription {
-  /// The replica's error as reported by its broker.
-  fileprivate var problem: String? {
-    error?.message ?? folder.flatMap { folder in folder.error.map { "disk folder \(folder.path): \($0.message)" } }
+    let complete = partition.inSyncReplicas + partition.eligibleLeaders
+    let awaited = partition.offlineReplicas.filter(complete.contains)
+    if !awaited.isEmpty { return "no leader; waiting for broker \(numbersText(awaited))" }
+    let present = partition.replicas.filter { !partition.offlineReplicas.contains($0) }
+    guard !present.isEmpty else { return "no leader" }
+    return "no leader; if this persists, broker \(numbersText(present)) lacks acknowledged records, and only "
+      + "`newswire partitions elect --unclean` can make it lead"
   }
 }

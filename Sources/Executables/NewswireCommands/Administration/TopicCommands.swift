@@ -86,18 +86,22 @@ enum TopicCommands {
     examples: [.init("show everything about a topic", "newswire topics describe news --all-config")],
     action: inCluster { client, arguments in
       let topics = try await client.admin.describeTopics(arguments.all(CommonOptions.topics))
+      let cluster = try await client.admin.describeCluster()
+      defer { cluster.warnIfOutdated() }
+      // Only the coordinator describes settings.
+      let hasDetails = !cluster.isOutOfTouch || arguments.contains(allConfig)
       var texts: [String] = []
       var values: [JSON] = []
       for topic in topics {
-        let configs = try await client.admin.describeConfigs(topic: topic.name)
-        let shown = arguments.contains(allConfig) ? configs : configs.filter { $0.source != .builtIn }
+        let configs = try await hasDetails ? client.admin.describeConfigs(topic: topic.name) : nil
+        let shown = configs?.filter { arguments.contains(allConfig) || $0.source != .builtIn }
         texts.append(text(topic, shown))
         values.append(json(topic, withPartitions: true, configs: shown))
       }
       try arguments.show(text: texts.joined(separator: "\n"), json: .array(values))
     })
 
-  private static func text(_ topic: TopicDescription, _ configs: [ConfigEntry]) -> String {
+  private static func text(_ topic: TopicDescription, _ configs: [ConfigEntry]?) -> String {
     var text = """
       topic               \(topic.name)
       id                  \(topic.id)
@@ -106,14 +110,15 @@ enum TopicCommands {
 
 
       """
-    if !configs.isEmpty {
+    if configs == nil, !topic.configs.isEmpty { text += "\(configText(topic.configs))\n\n" }
+    if let configs, !configs.isEmpty {
       var table = Table("SETTING", "VALUE", "DEFAULT", "SET BY", "MEANING")
       for entry in configs {
         table.add(entry.name, shown(entry.value), shown(entry.defaultValue), entry.source.rawValue, entry.meaning)
       }
       text += table.text + "\n"
     }
-    return text + PartitionCommands.table(topic.partitions.map { (topic.name, $0) }).text
+    return text + PartitionCommands.table(topic.partitions.map { (topic.name, $0, [:]) }).text
   }
 
   private static func configText(_ configs: [String: String]) -> String {
@@ -159,7 +164,7 @@ enum TopicCommands {
     "alter", summary: "change a topic's settings or replicas, or add partitions",
     details: "Either all changes are made or none. Adding partitions maps keys to different partitions, so records of "
       + "a key are ordered only from then on. Replicas are added and removed in the background; 'newswire partitions "
-      + "list' shows the progress.",
+      + "describe' shows the progress.",
     arguments: [name],
     options: [config, reset, newPartitions, newReplicationFactor, CommonOptions.dryRun, CommonOptions.output],
     examples: [

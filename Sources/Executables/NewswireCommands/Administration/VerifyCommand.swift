@@ -35,8 +35,10 @@ enum VerifyCommand {
       var unreachable: Findings = [:]
       for partition in chosen { reports.append(await verify(partition, of: name, client, &unreachable)) }
       let answering = Set(reports.flatMap(\.logs.keys)).subtracting(unreachable.keys)
-      let (afterwards, _) = await PartitionCommands.logs(of: name, on: answering, client)
-      for index in reports.indices { reports[index].afterwards = afterwards[reports[index].partition.partition] ?? [:] }
+      let afterwards = await ReplicaSurvey(of: [name], on: answering, client).logs
+      for index in reports.indices {
+        reports[index].afterwards = afterwards[TopicPartition(name, reports[index].partition.partition)] ?? [:]
+      }
       try arguments.show(text: text(reports), json: json(name, reports))
       let bad = reports.filter { !$0.isEqual }.map { "\($0.partition.partition)" }
       guard bad.isEmpty else {

@@ -12,6 +12,8 @@ enum Advice {
   static func text(for error: NewswireError) -> String? {
     switch error.reason {
     case .deadlineExceeded where error.lacksReplicas: return nil
+    case .unavailable where error.metadata["role"] != nil && !error.message.contains("TLS"):
+      return "Start it, or check the network: 'newswire cluster describe' shows its address."
     case .unavailable, .deadlineExceeded:
       return error.message.contains("TLS")
         ? "Check --ca, --cert and --key (NEWSWIRE_CA, …), and that --bootstrap names a node's client port."

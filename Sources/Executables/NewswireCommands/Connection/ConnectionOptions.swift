@@ -15,8 +15,8 @@ enum ConnectionOptions {
   static let timeout = CommandOption(
     "timeout", .duration(.milliseconds(1) ... .seconds(86_400)), default: "30s", environment: "NEWSWIRE_TIMEOUT",
     help:
-      "time limit for one request, retries included; not for first reaching the cluster (6s) or reading records, "
-      + "and for writing them only as a flag"
+      "time limit for one request, retries included, and at most 6s for first reaching the cluster; not for reading "
+      + "records, and for writing them only as a flag"
   )
 
   static let all: [any CommandLineOption] = [bootstrap, authority, certificate, key, timeout]

@@ -102,6 +102,11 @@ enum ConsumeCommand {
       StandardStreams.warn(
         "Partition \(partition) has lost records that the group had read. Going on at offset \(offset).")
     }
+    options.listener.onLost = { partitions in
+      StandardStreams.warn(
+        "This member has lost \(partitions.count) of the group's partitions. What it has printed of them since its last "
+          + "commit is not committed, and may be read again.")
+    }
     let member = client.groupConsumer(group: name, topics: [topic], options)
     let watch =
       try await arguments.contains(untilEnd)

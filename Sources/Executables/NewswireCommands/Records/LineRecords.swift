@@ -96,7 +96,7 @@ struct LineRecords {
   private func timestamp(_ value: JSON?) throws -> Int64? {
     switch value {
     case nil, .null: return nil
-    case .integer(let time) where time >= 0: return time
+    case .integer(let time): return time
     default: throw Problem(text: "timestamp_ms must be milliseconds since 1970")
     }
   }

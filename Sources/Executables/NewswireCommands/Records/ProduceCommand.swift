@@ -57,9 +57,6 @@ enum ProduceCommand {
   private static func run(_ client: NewswireClient, _ arguments: Arguments, _ interruption: Interruption) async throws {
     var options = ProducerChoices.options(arguments)
     options.recordBytesMax = recordBytesMax
-    if arguments.contains(ConnectionOptions.timeout) {
-      options.deliveryTimeout = arguments.value(ConnectionOptions.timeout)
-    }
     let acknowledgements = Acknowledgements()
     options.afterFailure = .stop
     options.onLoss = { _ in acknowledgements.noteLoss() }

@@ -34,6 +34,9 @@ enum ProducerChoices {
     options.requestBytes = max(options.requestBytes, options.batchBytes)
     options.stickyBytes = arguments.value(stickyBytes)
     options.linger = arguments.value(linger)
+    if arguments.contains(ConnectionOptions.timeout) {
+      options.deliveryTimeout = arguments.value(ConnectionOptions.timeout)
+    }
     return options
   }
 }

@@ -971,7 +971,7 @@ extension NewswireV1 {
     public var checksum: NewswireV1.LogChecksum? = nil
     /// Set if the replica is faulty, such as DISK_FAILED or DATA_CORRUPT. Offsets are unknown unless `partly_readable`.
     public var error: NewswireV1.ErrorDetail? = nil
-    /// The state of its compaction by key; absent if the topic is not compacted.
+    /// The state of its compaction by key; absent unless the topic is compacted, or a part of the log has been.
     public var compaction: NewswireV1.LogCompaction? = nil
     /// The state of its scrub; absent if it has not been scrubbed since the broker started.
     public var scrub: NewswireV1.LogScrub? = nil
@@ -1149,6 +1149,7 @@ extension NewswireV1 {
     public static let deleteRecords = Method<NewswireV1.DeleteRecordsRequest, NewswireV1.DeleteRecordsResponse>(
       path: "/newswire.v1.Broker/DeleteRecords", kind: .unary)
     /// Describes the logs on this broker: sizes, offsets, segments, disk folders. Never forwarded.
+    /// Errors: COORDINATOR_NOT_AVAILABLE (the broker has not reached a coordinator since it started).
     public static let describeLogs = Method<NewswireV1.DescribeLogsRequest, NewswireV1.DescribeLogsResponse>(
       path: "/newswire.v1.Broker/DescribeLogs", kind: .unary)
     /// All of its methods.

@@ -60,6 +60,9 @@ extension NewswireV1 {
     public var metadataOffset: Int64 = 0
     /// Rises when the cluster's metadata is restored from a backup, which takes `metadata_offset` back; 0 until then.
     public var recoveryEpoch: Int32 = 0
+    /// True while this node gets no answer from a coordinator. All that it says of nodes and topics is then as it last
+    /// heard: brokers that have failed since still appear as active, and as leaders.
+    public var outOfTouch: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -70,13 +73,15 @@ extension NewswireV1 {
       nodes: [NewswireV1.Node] = [],
       activeCoordinatorID: Int32? = nil,
       metadataOffset: Int64 = 0,
-      recoveryEpoch: Int32 = 0
+      recoveryEpoch: Int32 = 0,
+      outOfTouch: Bool = false
     ) {
       self.clusterID = clusterID
       self.nodes = nodes
       self.activeCoordinatorID = activeCoordinatorID
       self.metadataOffset = metadataOffset
       self.recoveryEpoch = recoveryEpoch
+      self.outOfTouch = outOfTouch
     }
   }
 
@@ -245,6 +250,9 @@ extension NewswireV1 {
     public var offlineReplicas: [Int32] = []
     /// The broker ids of its future replicas; only set during a reassignment.
     public var targetReplicas: [Int32] = []
+    /// True after the metadata was restored from a backup, until all replicas are back and have been compared. The most
+    /// complete one then leads. Until then, there is no leader, and `in_sync_replicas` means nothing.
+    public var inDoubt: Bool = false
 
     /// The message with every field at its default.
     public init() {}
@@ -259,7 +267,8 @@ extension NewswireV1 {
       inSyncReplicas: [Int32] = [],
       eligibleLeaders: [Int32] = [],
       offlineReplicas: [Int32] = [],
-      targetReplicas: [Int32] = []
+      targetReplicas: [Int32] = [],
+      inDoubt: Bool = false
     ) {
       self.partition = partition
       self.leaderID = leaderID
@@ -270,6 +279,7 @@ extension NewswireV1 {
       self.eligibleLeaders = eligibleLeaders
       self.offlineReplicas = offlineReplicas
       self.targetReplicas = targetReplicas
+      self.inDoubt = inDoubt
     }
   }
 
@@ -414,6 +424,7 @@ extension NewswireV1.DescribeClusterResponse: WireMessage {
     self.activeCoordinatorID = wire.pointee.active_coordinator_presence_case.rawValue == 3 ? .some(wire.pointee.active_coordinator_id) : nil
     self.metadataOffset = wire.pointee.metadata_offset
     self.recoveryEpoch = wire.pointee.recovery_epoch
+    self.outOfTouch = wire.pointee.out_of_touch != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__DescribeClusterResponse>, in arena: Arena) {
@@ -426,6 +437,7 @@ extension NewswireV1.DescribeClusterResponse: WireMessage {
     }
     wire.pointee.metadata_offset = self.metadataOffset
     wire.pointee.recovery_epoch = self.recoveryEpoch
+    wire.pointee.out_of_touch = self.outOfTouch ? 1 : 0
   }
 }
 
@@ -588,6 +600,7 @@ extension NewswireV1.PartitionDescription: WireMessage {
     self.eligibleLeaders = CValue.numbers(wire.pointee.eligible_leaders, wire.pointee.n_eligible_leaders)
     self.offlineReplicas = CValue.numbers(wire.pointee.offline_replicas, wire.pointee.n_offline_replicas)
     self.targetReplicas = CValue.numbers(wire.pointee.target_replicas, wire.pointee.n_target_replicas)
+    self.inDoubt = wire.pointee.in_doubt != 0
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__V1__PartitionDescription>, in arena: Arena) {
@@ -604,6 +617,7 @@ extension NewswireV1.PartitionDescription: WireMessage {
     (wire.pointee.n_eligible_leaders, wire.pointee.eligible_leaders) = arena.numbers(self.eligibleLeaders)
     (wire.pointee.n_offline_replicas, wire.pointee.offline_replicas) = arena.numbers(self.offlineReplicas)
     (wire.pointee.n_target_replicas, wire.pointee.target_replicas) = arena.numbers(self.targetReplicas)
+    wire.pointee.in_doubt = self.inDoubt ? 1 : 0
   }
 }
 

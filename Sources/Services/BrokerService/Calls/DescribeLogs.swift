@@ -50,8 +50,9 @@ extension BrokerCalls {
   private func wantedPartitions(
     _ topics: [API.TopicPartitions]
   ) throws(Refusal) -> Set<TopicPartition>? {
+    // Without metadata, no log is open: the broker would seem to have lost them all.
+    let image = try view.image.unlessEmpty()
     guard !topics.isEmpty else { return nil }
-    let image = view.image
     var wanted: Set<TopicPartition> = []
     var whole: Set<TopicID> = []
     for item in topics {

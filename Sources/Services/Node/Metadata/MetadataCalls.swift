@@ -22,7 +22,7 @@ public struct MetadataCalls: Sendable {
   /// Registers the calls for one listener. Callers are told the addresses of that listener.
   public func register(on router: inout Router, listener: String) {
     router.unary(NewswireV1.Metadata.describeCluster) { [view] request, context in
-      try view.image.unlessEmpty().clusterDescription(listener: listener)
+      try view.image.unlessEmpty().clusterDescription(listener: listener, isOutOfTouch: view.isOutOfTouch)
     }
     router.unary(NewswireV1.Metadata.describeTopics) { [view] request, context in
       try describeTopics(request, in: view.image.unlessEmpty())

@@ -36,11 +36,11 @@ extension MetadataImage {
       topic: reference.topic, topicID: reference.topicID, error: NewswireV1.ErrorDetail(unknownTopic(reference)))
   }
 
-  func clusterDescription(listener: String) -> NewswireV1.DescribeClusterResponse {
+  func clusterDescription(listener: String, isOutOfTouch: Bool) -> NewswireV1.DescribeClusterResponse {
     NewswireV1.DescribeClusterResponse(
       clusterID: cluster?.id.description ?? "", nodes: nodeDescriptions(listener: listener),
       activeCoordinatorID: activeCoordinator?.rawValue,
-      metadataOffset: endOffset.rawValue, recoveryEpoch: recoveryEpoch.rawValue)
+      metadataOffset: endOffset.rawValue, recoveryEpoch: recoveryEpoch.rawValue, outOfTouch: isOutOfTouch)
   }
 
   func nodeDescriptions(listener: String) -> [NewswireV1.Node] {
@@ -111,7 +111,7 @@ extension MetadataImage {
       leaderEpoch: state.leaderEpoch.rawValue, partitionEpoch: state.epoch.rawValue,
       replicas: replicas.map(\.rawValue), inSyncReplicas: state.isr.map(\.rawValue),
       eligibleLeaders: state.eligibleLeaders.map(\.rawValue), offlineReplicas: offline.map(\.broker.rawValue),
-      targetReplicas: state.target.map(\.rawValue))
+      targetReplicas: state.target.map(\.rawValue), inDoubt: state.isInDoubt)
   }
 }
 

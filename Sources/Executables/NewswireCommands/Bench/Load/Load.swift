@@ -32,9 +32,8 @@ final class Load: Sendable {
     self.recorder = recorder
     areOnClients = !options.callersAreElsewhere
     if case .paced = options.load { thread = try EventLoop(name: "pace") } else { thread = nil }
-    let clients = try (0..<options.clients).map { _ in
-      try NewswireClient(configuration)
-    }
+    let retries = RetryWatch()
+    let clients = try (0..<options.clients).map { _ in try NewswireClient(configuration) { retries.note($0) } }
     self.clients = clients
     let values = Values(for: options)
     workers = (0..<options.producers).map { number in

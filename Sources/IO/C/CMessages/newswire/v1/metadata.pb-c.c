@@ -436,7 +436,7 @@ const ProtobufCMessageDescriptor newswire__v1__describe_cluster_request__descrip
   (ProtobufCMessageInit) newswire__v1__describe_cluster_request__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__describe_cluster_response__field_descriptors[5] =
+static const ProtobufCFieldDescriptor newswire__v1__describe_cluster_response__field_descriptors[6] =
 {
   {
     "cluster_id",
@@ -498,18 +498,31 @@ static const ProtobufCFieldDescriptor newswire__v1__describe_cluster_response__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "out_of_touch",
+    6,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__DescribeClusterResponse, out_of_touch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__describe_cluster_response__field_indices_by_name[] = {
   2,   /* field[2] = active_coordinator_id */
   0,   /* field[0] = cluster_id */
   3,   /* field[3] = metadata_offset */
   1,   /* field[1] = nodes */
+  5,   /* field[5] = out_of_touch */
   4,   /* field[4] = recovery_epoch */
 };
 static const ProtobufCIntRange newswire__v1__describe_cluster_response__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor newswire__v1__describe_cluster_response__descriptor =
 {
@@ -519,7 +532,7 @@ const ProtobufCMessageDescriptor newswire__v1__describe_cluster_response__descri
   "Newswire__V1__DescribeClusterResponse",
   "newswire.v1",
   sizeof(Newswire__V1__DescribeClusterResponse),
-  5,
+  6,
   newswire__v1__describe_cluster_response__field_descriptors,
   newswire__v1__describe_cluster_response__field_indices_by_name,
   1,  newswire__v1__describe_cluster_response__number_ranges,
@@ -976,7 +989,7 @@ const ProtobufCMessageDescriptor newswire__v1__topic_description__descriptor =
   (ProtobufCMessageInit) newswire__v1__topic_description__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__v1__partition_description__field_descriptors[9] =
+static const ProtobufCFieldDescriptor newswire__v1__partition_description__field_descriptors[10] =
 {
   {
     "partition",
@@ -1086,9 +1099,22 @@ static const ProtobufCFieldDescriptor newswire__v1__partition_description__field
     0 | PROTOBUF_C_FIELD_FLAG_PACKED,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "in_doubt",
+    10,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_BOOL,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__V1__PartitionDescription, in_doubt),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__v1__partition_description__field_indices_by_name[] = {
   6,   /* field[6] = eligible_leaders */
+  9,   /* field[9] = in_doubt */
   5,   /* field[5] = in_sync_replicas */
   2,   /* field[2] = leader_epoch */
   1,   /* field[1] = leader_id */
@@ -1101,7 +1127,7 @@ static const unsigned newswire__v1__partition_description__field_indices_by_name
 static const ProtobufCIntRange newswire__v1__partition_description__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor newswire__v1__partition_description__descriptor =
 {
@@ -1111,7 +1137,7 @@ const ProtobufCMessageDescriptor newswire__v1__partition_description__descriptor
   "Newswire__V1__PartitionDescription",
   "newswire.v1",
   sizeof(Newswire__V1__PartitionDescription),
-  9,
+  10,
   newswire__v1__partition_description__field_descriptors,
   newswire__v1__partition_description__field_indices_by_name,
   1,  newswire__v1__partition_description__number_ranges,

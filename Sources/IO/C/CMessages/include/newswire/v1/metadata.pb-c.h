@@ -71,6 +71,7 @@ struct  Newswire__V1__DescribeClusterResponse
   Newswire__V1__Node **nodes;
   int64_t metadata_offset;
   int32_t recovery_epoch;
+  protobuf_c_boolean out_of_touch;
   Newswire__V1__DescribeClusterResponse__ActiveCoordinatorPresenceCase active_coordinator_presence_case;
   union {
     int32_t active_coordinator_id;
@@ -78,7 +79,7 @@ struct  Newswire__V1__DescribeClusterResponse
 };
 #define NEWSWIRE__V1__DESCRIBE_CLUSTER_RESPONSE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__describe_cluster_response__descriptor) \
-    , (char *)protobuf_c_empty_string, 0,NULL, 0, 0, NEWSWIRE__V1__DESCRIBE_CLUSTER_RESPONSE__ACTIVE_COORDINATOR_PRESENCE__NOT_SET, {0} }
+    , (char *)protobuf_c_empty_string, 0,NULL, 0, 0, 0, NEWSWIRE__V1__DESCRIBE_CLUSTER_RESPONSE__ACTIVE_COORDINATOR_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__Node
@@ -177,6 +178,7 @@ struct  Newswire__V1__PartitionDescription
   int32_t *offline_replicas;
   size_t n_target_replicas;
   int32_t *target_replicas;
+  protobuf_c_boolean in_doubt;
   Newswire__V1__PartitionDescription__LeaderPresenceCase leader_presence_case;
   union {
     int32_t leader_id;
@@ -184,7 +186,7 @@ struct  Newswire__V1__PartitionDescription
 };
 #define NEWSWIRE__V1__PARTITION_DESCRIPTION__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__v1__partition_description__descriptor) \
-    , 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NEWSWIRE__V1__PARTITION_DESCRIPTION__LEADER_PRESENCE__NOT_SET, {0} }
+    , 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0, NEWSWIRE__V1__PARTITION_DESCRIPTION__LEADER_PRESENCE__NOT_SET, {0} }
 
 
 struct  Newswire__V1__WatchTopicsRequest
