@@ -77,6 +77,25 @@ struct ProbeTests {
     #expect(try leader(cluster) == BrokerID(2))
   }
 
+  @Test("a clone that has taken a broker's id loses it for good, as the original answers at the address")
+  func clone() throws {
+    var (cluster, process) = try threeReplicas()
+    let clone = Cluster.registration(broker: 1)
+    let original = Cluster.registration(broker: 1, incarnation: 2, folders: [UUID128(high: 1, low: 1)])
+    #expect(
+      cluster.refusal(.registerBroker(RegisterBroker(registration: original, clusterID: nil)))?.reason == .idInUse)
+    cluster.handle(.processProbed(process, .answered(incarnation: original.incarnation)))
+    let refusal = #expect(throws: Refusal.self) { try cluster.heartbeat(1) }
+    #expect(refusal?.reason == .fencedBrokerEpoch)
+    let again = MetadataRequest.registerBroker(RegisterBroker(registration: clone, clusterID: nil))
+    #expect(cluster.refusal(again)?.reason == .idInUse)
+    #expect(cluster.image.broker(BrokerID(1))?.availability == .fenced)
+    _ = try cluster.register(original)
+    try cluster.heartbeat(1)
+    #expect(cluster.image.broker(BrokerID(1))?.availability == .active)
+    #expect(cluster.refusal(again)?.reason == .idInUse)
+  }
+
   @Test("a finding about an earlier process, or one that has sent a heartbeat since, does no harm")
   func stale() throws {
     var (cluster, process) = try threeReplicas()

@@ -7,6 +7,7 @@ struct ActiveMetadata: Sendable {
   private var brokerLeases = Leases<BrokerID>()
   private var groupCoordinatorLeases = Leases<GroupCoordinatorID>()
   private var suspicions = Suspicions()
+  private var rivals = Rivals()
   private var rollCall = RollCall()
   private var balance: Balance
   /// When no deadline had been missed last.
@@ -94,6 +95,7 @@ struct ActiveMetadata: Sendable {
   /// Probes the process that holds the ID requested by another one. If it is dead, the new process need not wait for
   /// the lease.
   private mutating func probeRival(_ request: MetadataRequest, into effects: inout [ClusterMetadata.Effect]) {
+    if case .registerBroker(let asked) = request { rivals.refused(asked.registration) }
     guard let process = draft.rival(of: request), !suspicions.contains(process), !rollCall.awaits(process) else {
       return
     }
@@ -149,10 +151,12 @@ struct ActiveMetadata: Sendable {
     switch request {
     case .registerBroker(let request):
       let id = request.registration.id
+      try rivals.check(request.registration, or: .idInUse)
       let reply = try draft.registerBroker(request, isLive: brokerLeases.holds(id, at: now))
       brokerLeases.renew(id, until: now + policy.lease)
       return .brokerRegistered(reply)
     case .brokerHeartbeat(let heartbeat):
+      if let known = draft.image.broker(heartbeat.id) { try rivals.check(known.registration, or: .fencedBrokerEpoch) }
       let reply = try draft.brokerHeartbeat(heartbeat)
       suspicions.drop(.broker(heartbeat.id, heartbeat.epoch))
       balance.note(heartbeat, draft.image)
@@ -226,6 +230,9 @@ extension ActiveMetadata {
       case .answered(let incarnation): incarnation != draft.incarnation(of: process)
       case .unclear: false
       }
+    if isDead, case .broker(let id, let epoch) = process, let broker = draft.image.broker(id), broker.epoch == epoch {
+      rivals.found(finding, insteadOf: broker.registration)
+    }
     if rollCall.awaits(process) {
       if let dead = rollCall.answered(process, isDead: isDead) { fence(dead, into: &effects) }
     } else if isDead {

@@ -75,6 +75,30 @@ struct Suspicions: Sendable {
   }
 }
 
+/// Decides between two running processes of one broker, such as a machine and its clone: the one that answers at the
+/// broker's address keeps the id. Otherwise the other one would be fenced by each probe, and return with each heartbeat.
+struct Rivals: Sendable {
+  /// By their incarnations: the process that has last asked in vain for each id, and the one that has last lost it.
+  private var asking: [BrokerID: UUID128] = [:]
+  private var ousted: [BrokerID: UUID128] = [:]
+
+  mutating func refused(_ registration: BrokerRegistration) { asking[registration.id] = registration.incarnation }
+
+  /// Notes what a probe has found at the address of a registered broker.
+  mutating func found(_ finding: ProbeFinding, insteadOf registered: BrokerRegistration) {
+    guard let rival = asking[registered.id], finding == .answered(incarnation: rival) else { return }
+    ousted[registered.id] = registered.incarnation
+  }
+
+  /// Throws `reason` if this process has lost its id.
+  func check(_ registration: BrokerRegistration, or reason: ErrorReason) throws(Refusal) {
+    guard ousted[registration.id] == registration.incarnation else { return }
+    throw Refusal(
+      reason, "another process of broker \(registration.id) answers at the address that this one advertises",
+      metadata: Draft.address(registration.listeners))
+  }
+}
+
 /// Probes all live nodes once when a coordinator becomes active.
 ///
 /// Dead ones are fenced together after the last result. Otherwise, of several nodes that died at the same time, the

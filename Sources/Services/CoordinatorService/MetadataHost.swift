@@ -192,8 +192,8 @@ final class MetadataHost {
 
   private func probed(_ process: RegisteredProcess, _ finding: ProbeFinding) {
     logger.once(
-      key: "probed \(process) \(finding)", .info, "connection of a node lost",
-      ["lost": "\(process)", "found": "\(finding)"])
+      key: "probed \(process) \(finding)", .info, "node looked for at its address",
+      ["process": "\(process)", "found": "\(finding)"])
     handle(.processProbed(process, finding))
   }
 
