@@ -22,6 +22,8 @@ final class ClusterLink {
 
   /// How long to avoid an unreachable broker and reach it through another node.
   private static let detour: Duration = .seconds(3)
+  /// How long a call through another node may take before that is reported.
+  static let detourPatience: Duration = .seconds(3)
   /// How long the first connection may take before the other bootstrap nodes are tried alongside.
   private static let headStart: Duration = .milliseconds(300)
 
@@ -36,8 +38,6 @@ final class ClusterLink {
   private let tls: TLSContext?
   private var channels: [NodeAddress: Channel] = [:]
   private var detours: [NodeAddress: Instant] = [:]
-  /// The brokers that have been needed in vain since the nodes last changed.
-  private var unreached: Set<Int32> = []
   /// The direct routes looked up since the nodes last changed.
   private var directRoutes: [Int32: Route] = [:]
   /// The streams for small writes on those routes.
@@ -192,20 +192,16 @@ final class ClusterLink {
   /// Notes that a broker could not be reached directly.
   func noteUnreachable(_ broker: Int32) {
     guard let address = cache.address(.broker, broker) else { return }
-    unreached.insert(broker)
     if cache.nodes(.broker).contains(where: { $0.id != broker }) { detours[address] = loop.now + Self.detour }
   }
 
-  /// Called again and again while no coordinator answers. Calls for a broker that has failed then wait in other brokers,
-  /// without an error that would tell why.
-  func noteNoCoordinator() {
-    let missing = cache.nodes(.broker).first {
-      $0.isActive && unreached.contains($0.id) && channels[$0.address]?.isReady != true
-    }
-    guard let broker = missing?.id else { return }
+  /// Reports a call that has waited in another broker for `detourPatience`. That retries for long, without a word.
+  func noteStuck(_ partition: TopicPartition) {
+    let leader = cache.leader(of: partition).map { " (broker \($0))" } ?? ""
     willRetry(
       after: NewswireError(
-        .unavailable, "broker \(broker) cannot be reached, and no coordinator answers that could replace it",
+        .unavailable,
+        "the leader of partition \(partition)\(leader) cannot be reached, and another broker has no answer for it yet",
         isRetriable: true))
   }
 
@@ -230,7 +226,6 @@ final class ClusterLink {
   private func forgetChannels() {
     directRoutes = [:]
     produceStreams = [:]
-    unreached = []
     let known = Set(cache.nodes.map(\.address)).union(bootstrap)
     for address in channels.keys where !known.contains(address) { channels.removeValue(forKey: address)?.close() }
     detours = detours.filter { known.contains($0.key) && $0.value > loop.now }

@@ -81,7 +81,6 @@ final class MetadataWatch {
     nextComparison = link.loop.schedule(after: delay) { [weak self] in
       self?.compare(after: Self.comparisonPause)
       self?.compare()
-      self?.link.noteNoCoordinator()
     }
   }
 

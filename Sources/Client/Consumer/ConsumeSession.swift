@@ -256,6 +256,18 @@ final class ConsumeSession {
     opened.send(request)
     opened.finishSending()
     if isHeld { opened.pauseReceiving() }
+    if !route.isDirect { watchDetour(id) }
+  }
+
+  /// Reports a stream through another broker for as long as one of its partitions has had no answer.
+  private func watchDetour(_ id: FetchPlan.StreamID) {
+    loop.schedule(after: ClusterLink.detourPatience) { [weak self] in
+      guard let self, let partition = streams[id]?.unanswered.first(where: { self.plan.reads($0, on: id) }) else {
+        return
+      }
+      if !isHeld { link.noteStuck(partition) }
+      watchDetour(id)
+    }
   }
 
   /// The topic that a group has assigned, or else the one that has the name now.

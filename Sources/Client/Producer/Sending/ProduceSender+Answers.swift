@@ -179,6 +179,7 @@ extension ProduceSender {
   func sweep() {
     let latest = Instant(loop.now.rawValue - options.deliveryTimeout.nanoseconds)
     shared.sealOldBatches(now: loop.now)
+    reportStuck()
     for slot in scheduler.leaderless {
       let name = partition(of: slot)
       if let count = link.cache.topics[name.topic]?.partitions.count, name.partition >= count {
@@ -199,6 +200,13 @@ extension ProduceSender {
       for slot in partitions.slots { giveUp(slot, error, openedBefore: latest) }
     }
     pump()
+  }
+
+  private func reportStuck() {
+    let stuck = requests.values.first { request in
+      request.result == nil && request.forwardedAt.map { loop.now - $0 >= ClusterLink.detourPatience } == true
+    }
+    if let stuck { link.noteStuck(stuck.partition) }
   }
 
   /// Gives up a partition's unsent records that were added up to `latest`.
