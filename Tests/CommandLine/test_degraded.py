@@ -63,6 +63,7 @@ def test_without_the_coordinator_nothing_passes_for_healthy(three):
     assert b"retention.ms=86400000" in done.stdout
     done = three.run("partitions", "list", "news", "--unhealthy")
     assert done.returncode == 1 and b"broker 3: does not answer" in done.stdout and b"may be outdated" in done.stderr
+    assert b"Broker 3: " in done.stderr
     complaint = command(three, "topics", "create", "more", "--timeout", "2s", status=1)
     assert "no coordinator answers" in complaint and "--bootstrap" not in complaint
 
@@ -141,3 +142,11 @@ def test_a_broker_that_waits_for_the_coordinator_does_not_seem_empty(tmp_path):
         with hanging(two.pid("coordinator-1")):
             two.restart("broker-2")
             until("the word", lambda: b"waits for the coordinator" in two.run("brokers", "--disks", *bootstrap).stdout, 60)
+
+
+def test_a_follower_that_cannot_reach_its_leader_says_so(tmp_path):
+    with Cluster(tmp_path, "--brokers", "2", environment={"NEWSWIRE_BROKERS_LEASE": "60s"}) as two:
+        until("both brokers", lambda: len(active(two)) == 2)
+        two.create_topic("news", 1, on=[2, 1])
+        with hanging(two.pid("broker-2")):
+            until("the warning", lambda: "leader cannot be reached" in (tmp_path / "run/broker-1.log").read_text(), 45)

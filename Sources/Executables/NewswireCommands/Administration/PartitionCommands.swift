@@ -53,6 +53,7 @@ enum PartitionCommands {
   ) async -> [Row] {
     let brokers = cluster.nodes.filter { $0.role == .broker && $0.state != .fenced }.map(\.id)
     let survey = await ReplicaSurvey(of: names, on: Set(brokers), client)
+    survey.explainSilence()
     return topics.flatMap { topic in topic.partitions.map { (topic.name, $0, survey.problems(of: $0, in: topic.name)) }
     }
     .filter { _, partition, problems in
@@ -70,6 +71,7 @@ enum PartitionCommands {
       let cluster = try await client.admin.describeCluster()
       defer { cluster.warnIfOutdated() }
       let survey = await ReplicaSurvey(of: [name], on: Set(topics.flatMap(\.partitions).flatMap(\.replicas)), client)
+      defer { survey.explainSilence() }
       let isCompacted = survey.logs.values.contains { $0.values.contains { $0.compaction != nil } }
       var columns: [(title: String, alignment: Table.Alignment)] = [
         ("PARTITION", .right), ("LEADER", .right), ("EPOCH", .right), ("FIRST OFFSET", .right), ("END OFFSET", .right),

@@ -7,19 +7,26 @@ struct ReplicaSurvey {
 
   /// By partition and broker.
   private(set) var logs: [TopicPartition: [Int32: LogDescription]] = [:]
-  /// The brokers that have not answered.
-  private var silent: Set<Int32> = []
+  /// Why brokers have not answered.
+  private var silent: [Int32: String] = [:]
 
   /// Asks the brokers, all at once, about these topics, or about all if none is named.
   init(of topics: [String], on brokers: Set<Int32>, _ client: NewswireClient) async {
-    let answers = await withTaskGroup(of: BrokerLogs?.self) { group in
-      for broker in brokers {
-        group.addTask { try? await client.admin.describeLogs(broker: broker, topics: topics, timeout: Self.patience) }
-      }
-      return await group.compactMap { $0 }.reduce(into: []) { $0.append($1) }
+    let calls = brokers.map { broker in
+      (broker, Task { try await client.admin.describeLogs(broker: broker, topics: topics, timeout: Self.patience) })
     }
-    silent = brokers.subtracting(answers.map(\.broker))
-    for answer in answers { for log in answer.logs { logs[log.partition, default: [:]][answer.broker] = log } }
+    for (broker, call) in calls {
+      do {
+        for log in try await call.value.logs { logs[log.partition, default: [:]][broker] = log }
+      } catch {
+        silent[broker] = "\(error)"
+      }
+    }
+  }
+
+  /// Says why brokers have not answered, which would be too long for a table.
+  func explainSilence() {
+    for (broker, cause) in silent.sorted(by: { $0.key < $1.key }) { StandardStreams.warn("Broker \(broker): \(cause)") }
   }
 
   /// What is wrong with a partition's replicas, in words and by broker, as far as the metadata cannot tell.
@@ -32,7 +39,7 @@ struct ReplicaSurvey {
         problems[broker] = problem
       } else if partition.offlineReplicas.contains(broker) {
         continue
-      } else if silent.contains(broker) {
+      } else if silent[broker] != nil {
         problems[broker] = "does not answer"
       } else if !partition.inSyncReplicas.contains(broker), let log = replicas[broker], let end, end > log.logEndOffset
       {

@@ -59,6 +59,9 @@ public final class Channel: Sendable {
   /// True if a call would be sent at once. Ask on the channel's loop.
   public var isReady: Bool { core.value.state == .ready }
 
+  /// Why calls are waiting, in words. Ask on the channel's loop.
+  public var connectionReport: String { core.value.connectionReport }
+
   /// The current state.
   public var state: ChannelState {
     get async {

@@ -264,8 +264,10 @@ final class ShardHost {
     writer = nil
     metrics.reloads.add()
     let isStarting = !core.isActive && loop.now - ownedSince < Self.startPatience
+    // A change of leader is routine, and would keep a later cause from being logged.
+    let isRoutine = isStarting || call?.task.isCancelled == true
     logger.once(
-      key: "shard \(log.shard) \(refusal.reason)", isStarting ? .debug : .warning, "shard loaded anew",
+      key: "shard \(log.shard) \(refusal.reason)", isRoutine ? .debug : .warning, "shard loaded anew",
       ["shard": "\(log.shard)", "cause": "\(refusal.message)"])
     handle(.lost(Refusal(.coordinatorNotAvailable, "shard \(log.shard) is being reloaded: \(refusal.message)")))
     let (expected, since) = (generation, failingSince ?? loop.now)

@@ -40,7 +40,8 @@ public struct MetadataReplica: Sendable {
           "the coordinator belongs to another cluster: if it has lost its data folder, mount or restore that",
           ["cause": "\(status.message)"])
       } catch {
-        logger.info("metadata feed interrupted", ["cause": "\(error)"])
+        logger.once(
+          key: "feed \(error)", every: .seconds(60), .info, "metadata feed interrupted", ["cause": "\(error)"])
       }
       try? await Task.sleep(for: Self.retryAfter)
     }
