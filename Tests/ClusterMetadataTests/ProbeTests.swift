@@ -96,6 +96,21 @@ struct ProbeTests {
     #expect(cluster.refusal(again)?.reason == .idInUse)
   }
 
+  @Test("a process that has lost its id gets it back if it answers at its address after all")
+  func pardon() throws {
+    var (cluster, process) = try threeReplicas()
+    let first = Cluster.registration(broker: 1)
+    let rival = Cluster.registration(broker: 1, incarnation: 2, folders: [UUID128(high: 1, low: 1)])
+    for asking in [rival, first] {
+      let request = MetadataRequest.registerBroker(RegisterBroker(registration: asking, clusterID: nil))
+      #expect(cluster.refusal(request)?.reason == .idInUse)
+      #expect(cluster.probes.last == process)
+      cluster.handle(.processProbed(process, .answered(incarnation: asking.incarnation)))
+    }
+    try cluster.start(broker: 1)
+    #expect(cluster.image.broker(BrokerID(1))?.availability == .active)
+  }
+
   @Test("a finding about an earlier process, or one that has sent a heartbeat since, does no harm")
   func stale() throws {
     var (cluster, process) = try threeReplicas()

@@ -230,8 +230,8 @@ extension ActiveMetadata {
       case .answered(let incarnation): incarnation != draft.incarnation(of: process)
       case .unclear: false
       }
-    if isDead, case .broker(let id, let epoch) = process, let broker = draft.image.broker(id), broker.epoch == epoch {
-      rivals.found(finding, insteadOf: broker.registration)
+    if case .broker(let id, let epoch) = process, let broker = draft.image.broker(id), broker.epoch == epoch {
+      rivals.found(finding, at: broker.registration)
     }
     if rollCall.awaits(process) {
       if let dead = rollCall.answered(process, isDead: isDead) { fence(dead, into: &effects) }

@@ -85,16 +85,23 @@ struct Rivals: Sendable {
   mutating func refused(_ registration: BrokerRegistration) { asking[registration.id] = registration.incarnation }
 
   /// Notes what a probe has found at the address of a registered broker.
-  mutating func found(_ finding: ProbeFinding, insteadOf registered: BrokerRegistration) {
-    guard let rival = asking[registered.id], finding == .answered(incarnation: rival) else { return }
-    ousted[registered.id] = registered.incarnation
+  mutating func found(_ finding: ProbeFinding, at registered: BrokerRegistration) {
+    guard case .answered(let incarnation) = finding else { return }
+    if incarnation == ousted[registered.id] {
+      // Its rival has gone before it could register.
+      ousted[registered.id] = nil
+    } else if incarnation != registered.incarnation, incarnation == asking[registered.id] {
+      ousted[registered.id] = registered.incarnation
+    }
   }
 
   /// Throws `reason` if this process has lost its id.
   func check(_ registration: BrokerRegistration, or reason: ErrorReason) throws(Refusal) {
     guard ousted[registration.id] == registration.incarnation else { return }
     throw Refusal(
-      reason, "another process of broker \(registration.id) answers at the address that this one advertises",
+      reason,
+      "another process of broker \(registration.id) has answered at the address that this one advertises; if that was "
+        + "a mistake, restart this one",
       metadata: Draft.address(registration.listeners))
   }
 }
