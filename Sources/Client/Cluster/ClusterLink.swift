@@ -196,12 +196,11 @@ final class ClusterLink {
   }
 
   /// Reports a call that has waited in another broker for `detourPatience`. That retries for long, without a word.
-  func noteStuck(_ partition: TopicPartition) {
-    let leader = cache.leader(of: partition).map { " (broker \($0))" } ?? ""
+  func noteStuck(_ partition: TopicPartition, around broker: Int32) {
     willRetry(
       after: NewswireError(
         .unavailable,
-        "the leader of partition \(partition)\(leader) cannot be reached, and another broker has no answer for it yet",
+        "broker \(broker) cannot be reached, and another one has no answer for partition \(partition) yet",
         isRetriable: true))
   }
 

@@ -262,10 +262,10 @@ final class ConsumeSession {
   /// Reports a stream through another broker for as long as one of its partitions has had no answer.
   private func watchDetour(_ id: FetchPlan.StreamID) {
     loop.schedule(after: ClusterLink.detourPatience) { [weak self] in
-      guard let self, let partition = streams[id]?.unanswered.first(where: { self.plan.reads($0, on: id) }) else {
-        return
-      }
-      if !isHeld { link.noteStuck(partition) }
+      guard let self, let stream = streams[id],
+        let partition = stream.unanswered.first(where: { self.plan.reads($0, on: id) })
+      else { return }
+      if !isHeld { link.noteStuck(partition, around: stream.leader) }
       watchDetour(id)
     }
   }

@@ -203,10 +203,12 @@ extension ProduceSender {
   }
 
   private func reportStuck() {
-    let stuck = requests.values.first { request in
-      request.result == nil && request.forwardedAt.map { loop.now - $0 >= ClusterLink.detourPatience } == true
+    for (number, request) in requests {
+      guard let (since, broker) = request.detour, loop.now - since >= ClusterLink.detourPatience,
+        scheduler.awaits(request.run.slot, number, attempt: scheduler.attempts(request.run.slot, number))
+      else { continue }
+      return link.noteStuck(request.partition, around: broker)
     }
-    if let stuck { link.noteStuck(stuck.partition) }
   }
 
   /// Gives up a partition's unsent records that were added up to `latest`.

@@ -73,7 +73,7 @@ extension ProduceSender {
   /// the epoch of the last batch, and an earlier leader may have written the others.
   private func recordsInLastEpoch(of request: Request, _ number: ProduceWindow.Number) -> Int {
     let batches = request.run.batches
-    guard batches.count > 1, request.forwardedAt != nil || scheduler.mayBeWritten(request.run.slot, number) else {
+    guard batches.count > 1, request.detour != nil || scheduler.mayBeWritten(request.run.slot, number) else {
       return Int(request.run.recordsCount)
     }
     return Int(batches[batches.count - 1].writer.recordsCount)
