@@ -54,9 +54,10 @@ enum PartitionCommands {
     let brokers = cluster.nodes.filter { $0.role == .broker && $0.state != .fenced }.map(\.id)
     let survey = await ReplicaSurvey(of: names, on: Set(brokers), client)
     survey.explainSilence()
-    return topics.flatMap { topic in topic.partitions.map { (topic.name, $0, survey.problems(of: $0, in: topic.name)) }
+    let rows: [Row] = topics.flatMap { topic in
+      topic.partitions.map { (topic.name, $0, survey.problems(of: $0, in: topic.name)) }
     }
-    .filter { _, partition, problems in
+    return rows.filter { _, partition, problems in
       partition.leader == nil || partition.inSyncReplicas.count < partition.replicas.count || !problems.isEmpty
     }
   }
