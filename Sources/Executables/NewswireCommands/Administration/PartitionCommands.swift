@@ -84,7 +84,7 @@ enum PartitionCommands {
       var values: [JSON] = []
       for partition in topics.flatMap(\.partitions) {
         let replicas = survey.logs[TopicPartition(name, partition.partition)] ?? [:]
-        let leading = partition.leader.flatMap { replicas[$0] }.flatMap { $0.error == nil ? $0 : nil }
+        let leading = partition.leaderLog(among: replicas)
         let first = leading?.logStartOffset
         let end = leading?.highWatermark
         let count = leading.map { $0.highWatermark - $0.logStartOffset }

@@ -32,7 +32,7 @@ struct ReplicaSurvey {
   /// What is wrong with a partition's replicas, in words and by broker, as far as the metadata cannot tell.
   func problems(of partition: PartitionDescription, in topic: String) -> [Int32: String] {
     let replicas = logs[TopicPartition(topic, partition.partition)] ?? [:]
-    let end = partition.leader.flatMap { replicas[$0] }.flatMap { $0.error == nil ? $0.highWatermark : nil }
+    let end = partition.leaderLog(among: replicas)?.highWatermark
     var problems: [Int32: String] = [:]
     for broker in partition.replicas {
       if let problem = replicas[broker]?.problem {
@@ -47,6 +47,13 @@ struct ReplicaSurvey {
       }
     }
     return problems
+  }
+}
+
+extension PartitionDescription {
+  /// The leader's log, if its offsets are known.
+  func leaderLog(among replicas: [Int32: LogDescription]) -> LogDescription? {
+    leader.flatMap { replicas[$0] }.flatMap { $0.error == nil ? $0 : nil }
   }
 }
 

@@ -12,12 +12,14 @@ enum Advice {
   static func text(for error: NewswireError) -> String? {
     switch error.reason {
     case .deadlineExceeded where error.lacksReplicas: return nil
-    case .unavailable where error.metadata["role"] != nil && !error.message.contains("TLS"):
-      return "Start it, or check the network: 'newswire cluster describe' shows its address."
     case .unavailable, .deadlineExceeded:
-      return error.message.contains("TLS")
-        ? "Check --ca, --cert and --key (NEWSWIRE_CA, …), and that --bootstrap names a node's client port."
-        : "Check --bootstrap (NEWSWIRE_BOOTSTRAP) and that the cluster is running; 'newswire dev' starts one here."
+      if error.message.contains("TLS") {
+        return "Check --ca, --cert and --key (NEWSWIRE_CA, …), and that --bootstrap names a node's client port."
+      }
+      if error.reason == .unavailable, error.metadata["role"] != nil {
+        return "Start it, or check the network: 'newswire cluster describe' shows its address."
+      }
+      return "Check --bootstrap (NEWSWIRE_BOOTSTRAP) and that the cluster is running; 'newswire dev' starts one here."
     case .unauthenticated, .permissionDenied:
       return "Use a certificate that allows this (--cert, --key); 'newswire certs show' shows the owner of yours."
     case .unknownTopic:

@@ -44,7 +44,7 @@ extension Acks {
 extension Refusal {
   /// The answer to a produce request whose time has run out.
   static func unacknowledged(within patience: Duration) -> Refusal {
-    let rounded = Duration.milliseconds(patience.nanoseconds / 1_000_000)
+    let rounded = Duration.milliseconds(patience.milliseconds)
     return Refusal(.outcomeUnknown, "the records were not acknowledged within \(rounded)")
   }
 }
