@@ -15,6 +15,8 @@ struct Cluster {
   var commitsAtOnce = true
   /// The processes that the coordinator wanted to probe.
   var probes: [RegisteredProcess] = []
+  /// For each broker, the processes that its heartbeats call unreachable.
+  var unreachable: [Int32: [BrokerID: BrokerEpoch]] = [:]
   private var nextToken: UInt64 = 1
 
   static let identity = ClusterIdentity(id: UUID128(high: 1, low: 2), name: "tests")
@@ -126,9 +128,17 @@ struct Cluster {
     let broker = try #require(image.broker(BrokerID(id)))
     let heartbeat = BrokerHeartbeat(
       id: broker.id, epoch: broker.epoch, appliedEndOffset: image.endOffset, wantsShutdown: wantsShutdown,
-      folderFaults: FolderFaults(failed: failed, full: isFull ? Set(broker.registration.folders) : []), sizes: sizes)
+      folderFaults: FolderFaults(failed: failed, full: isFull ? Set(broker.registration.folders) : []), sizes: sizes,
+      unreachable: unreachable[id] ?? [:])
     guard case .brokerHeartbeat(let reply) = try ask(.brokerHeartbeat(heartbeat)) else { throw UnexpectedReply() }
     return reply
+  }
+
+  /// Makes broker `id` report, from now on, that it cannot reach these and only these brokers' current processes.
+  mutating func report(_ id: Int32, cannotReach others: [Int32]) throws {
+    let brokers = others.compactMap { image.broker(BrokerID($0)) }
+    unreachable[id] = Dictionary(uniqueKeysWithValues: brokers.map { ($0.id, $0.epoch) })
+    try heartbeat(id)
   }
 
   @discardableResult

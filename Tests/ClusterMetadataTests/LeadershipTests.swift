@@ -4,13 +4,13 @@ import Testing
 
 @Suite("Leaders and in-sync sets")
 struct LeadershipTests {
-  private func threeReplicas() throws -> Cluster {
+  func threeReplicas() throws -> Cluster {
     var cluster = try Cluster(brokers: 3)
     try cluster.create("orders", assignments: [[1, 2, 3]])
     return cluster
   }
 
-  private func ids(_ numbers: Int32...) -> [BrokerID] { numbers.map { BrokerID($0) } }
+  func ids(_ numbers: Int32...) -> [BrokerID] { numbers.map { BrokerID($0) } }
 
   @Test("when the leader goes, the first in-sync replica leads in a higher epoch")
   func failOver() throws {
@@ -137,7 +137,7 @@ struct LeadershipTests {
     return try #require(results.first)
   }
 
-  private func joinISR(_ cluster: inout Cluster, leader: Int32, isr: [Int32]) throws {
+  func joinISR(_ cluster: inout Cluster, leader: Int32, isr: [Int32]) throws {
     _ = try alter(&cluster, by: leader, try change(cluster, isr: isr)).get()
   }
 

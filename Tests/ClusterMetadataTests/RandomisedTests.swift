@@ -45,6 +45,10 @@ struct RandomisedTests {
     }
 
     private mutating func beat() throws {
+      if Int.random(in: 0..<3, using: &random) == 0 {
+        let others = (Int32(1)...4).filter { _ in Bool.random(using: &random) }
+        return try cluster.report(anyBroker(), cannotReach: others)
+      }
       try cluster.heartbeat(anyBroker(), wantsShutdown: Int.random(in: 0..<20, using: &random) == 0)
     }
 

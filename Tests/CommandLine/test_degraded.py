@@ -142,11 +142,3 @@ def test_a_broker_that_waits_for_the_coordinator_does_not_seem_empty(tmp_path):
         with hanging(two.pid("coordinator-1")):
             two.restart("broker-2")
             until("the word", lambda: b"waits for the coordinator" in two.run("brokers", "--disks", *bootstrap).stdout, 60)
-
-
-def test_a_follower_that_cannot_reach_its_leader_says_so(tmp_path):
-    with Cluster(tmp_path, "--brokers", "2", environment={"NEWSWIRE_BROKERS_LEASE": "60s"}) as two:
-        until("both brokers", lambda: len(active(two)) == 2)
-        two.create_topic("news", 1, on=[2, 1])
-        with hanging(two.pid("broker-2")):
-            until("the warning", lambda: "leader cannot be reached" in (tmp_path / "run/broker-1.log").read_text(), 45)

@@ -84,7 +84,7 @@ struct CoordinatorCallTests {
     }
   }
 
-  @Test("who a process is, a coordinator alone may ask")
+  @Test("who a process is, a coordinator may ask, and one broker another")
   func identity() async throws {
     try await LocalCluster.with { cluster in
       let request = Wire.IdentifyProcessRequest()
@@ -98,7 +98,7 @@ struct CoordinatorCallTests {
         #expect(try await refusal(cluster, Wire.NodeProcess.identifyProcess, request, at: node) == .permissionDenied)
         #expect(
           try await refusal(cluster, as: "broker-1", Wire.NodeProcess.identifyProcess, request, at: node)
-            == .permissionDenied)
+            == (node.role == .broker ? nil : .permissionDenied))
       }
     }
   }

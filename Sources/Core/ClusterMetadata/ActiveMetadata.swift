@@ -42,7 +42,9 @@ struct ActiveMetadata: Sendable {
     let leaseEnd = [brokerLeases.nextEnd, groupCoordinatorLeases.nextEnd].compactMap { $0 }.min()
     // Waking up before that shows a pause of this process that ends together with the lease.
     let warning = leaseEnd.map { $0 + (.zero - policy.lease / 5) }.flatMap { $0 > awakeAt ? $0 : nil }
-    return [warning, leaseEnd, suspicions.nextDeadline, balance.nextStep].compactMap { $0 }.min()
+    return [warning, leaseEnd, suspicions.nextDeadline, draft.reachability.nextDeadline, balance.nextStep].compactMap {
+      $0
+    }.min()
   }
 
   mutating func begin(
@@ -115,7 +117,10 @@ struct ActiveMetadata: Sendable {
     into effects: inout [ClusterMetadata.Effect]
   ) {
     proposed.removeLast(proposed.count - Int(offset - committed.endOffset))
+    var reachability = draft.reachability
+    reachability.settleAgain(at: now)
     draft = Draft(image: committed, policy: policy)
+    draft.reachability = reachability
     for record in proposed { draft.emit(record) }
     _ = draft.takeRecords()
     let kept = parked.partitioningIndex { $0.end > offset }
@@ -157,7 +162,7 @@ struct ActiveMetadata: Sendable {
       return .brokerRegistered(reply)
     case .brokerHeartbeat(let heartbeat):
       if let known = draft.image.broker(heartbeat.id) { try rivals.check(known.registration, or: .fencedBrokerEpoch) }
-      let reply = try draft.brokerHeartbeat(heartbeat)
+      let reply = try draft.brokerHeartbeat(heartbeat, at: now)
       suspicions.drop(.broker(heartbeat.id, heartbeat.epoch))
       balance.note(heartbeat, draft.image)
       brokerLeases.renew(heartbeat.id, until: now + policy.lease)
@@ -279,7 +284,8 @@ extension ActiveMetadata {
     groupCoordinatorLeases.extendAll(until: now + policy.lease)
   }
 
-  /// Handles everything that is due: fences nodes whose lease has expired, repeats probes, and takes a balancing step.
+  /// Handles everything that is due: fences nodes whose lease has expired, repeats probes, replaces leaders that
+  /// are cut off, and takes a balancing step.
   mutating func expire(at now: Instant, into effects: inout [ClusterMetadata.Effect]) {
     forgiveOwnPause(at: now)
     awakeAt = now
@@ -294,6 +300,7 @@ extension ActiveMetadata {
     propose(into: &effects) { [policy] draft in
       draft.changeAvailability(of: brokers, to: .fenced)
       for id in coordinators { draft.changeLiveness(of: id, to: false) }
+      if draft.reachability.settle(at: now) { draft.settlePartitions(on: draft.image.brokers.map(\.id)) }
       guard isStep else { return }
       draft.replanDrains(without: unusable, disks)
       draft.planDrains()

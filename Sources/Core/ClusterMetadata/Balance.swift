@@ -56,10 +56,10 @@ extension Draft {
   /// that is done, evens out the preferred leaders.
   ///
   /// Nothing moves while a broker is unavailable: it may come back, and copying its replicas would have been wasted
-  /// work.
+  /// work. Nor while one cannot be reached.
   mutating func balance(_ disks: DiskUse) {
     guard !electSomePreferredLeaders(), counts.runningMoves.isEmpty, counts.waitingMoves.isEmpty,
-      image.brokers.allSatisfy({ $0.availability == .active })
+      areAllBrokersAvailable
     else { return }
     // Where racks keep replicas from moving between the extremes of the cluster, they can still move within a rack.
     let usable = usableBrokers

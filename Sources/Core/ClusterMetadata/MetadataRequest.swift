@@ -190,13 +190,16 @@ public struct BrokerHeartbeat: Hashable, Sendable {
   public var sizes: [TopicPartition: Int]
   /// How many bytes balancing may add to any of its disk folders; nil if unknown.
   public var roomBytes: Int?
+  /// The brokers that it has not been able to reach for as long as a lease lasts, with the epochs of their processes.
+  public var unreachable: [BrokerID: BrokerEpoch]
 
   /// Creates a heartbeat.
   public init(
     id: BrokerID, epoch: BrokerEpoch, appliedEndOffset: MetadataOffset, wantsShutdown: Bool = false,
     folderFaults: FolderFaults = FolderFaults(), damaged: [TopicPartition: FoundDamage] = [:],
-    sizes: [TopicPartition: Int] = [:], roomBytes: Int? = nil
+    sizes: [TopicPartition: Int] = [:], roomBytes: Int? = nil, unreachable: [BrokerID: BrokerEpoch] = [:]
   ) {
+    self.unreachable = unreachable
     self.sizes = sizes
     self.roomBytes = roomBytes
     self.id = id

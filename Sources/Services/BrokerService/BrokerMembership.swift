@@ -20,6 +20,7 @@ struct BrokerMembership: MembershipCalls {
   let progress: LaneProgress
   let lease: BrokerLease
   let sizes: LeaderPartitionSizes
+  let peers: PeerWatch
   let logger: Logger
 
   func register() async throws -> MembershipGrant {
@@ -67,7 +68,10 @@ struct BrokerMembership: MembershipCalls {
       partitionSizes: sizes.takeChanges().sorted { $0.key < $1.key }.map { place, size in
         NewswireInternalV1.PartitionSize(
           topicID: place.topic.bytes, partition: place.partition.rawValue, sizeBytes: Int64(size))
-      }, roomBytes: health.roomBytes.map { Int64($0) })
+      }, roomBytes: health.roomBytes.map { Int64($0) },
+      unreachableBrokers: peers.unreachable(for: grant.lease).map {
+        NewswireInternalV1.UnreachableBroker(brokerID: $0.id.rawValue, brokerEpoch: $0.epoch.rawValue)
+      })
     let sent = monotonicNow()
     let response = try await answer {
       try await coordinators.unary(

@@ -61,4 +61,11 @@ struct BrokerMetrics: Sendable {
         "newswire_broker_folders_unusable", "Disk folders that are full, hang, have failed or could not be opened."),
       read: { Double(leftOutCount + opened.count { health.problem(of: $0) != nil }) })
   }
+
+  /// Adds the number of brokers that are out of reach.
+  static func observe(_ peers: PeerWatch, in metrics: Metrics) {
+    metrics.observe(
+      GaugeDescription("newswire_broker_peers_unreachable", "Active brokers that this broker cannot reach."),
+      read: { Double(peers.unreachable().count) })
+  }
 }

@@ -37,7 +37,7 @@ public final class BrokerNode: NodeService {
     role: .broker, summary: "store and serve records", settings: BrokerKeys.all, port: 9191, metricsPort: 9291,
     needsCoordinators: true, services: [NewswireV1.Broker.serviceName, NewswireV1.Metadata.serviceName],
     internalServices: [
-      ProcessCalls.serviceName: [.coordinator], NewswireInternalV1.Replication.serviceName: [.broker],
+      ProcessCalls.serviceName: [.coordinator, .broker], NewswireInternalV1.Replication.serviceName: [.broker],
       NewswireInternalV1.Forwarding.serviceName: [.broker],
     ], check: BrokerKeys.check
   ) { try BrokerNode($0) }
@@ -99,10 +99,12 @@ public final class BrokerNode: NodeService {
   /// Joins the cluster.
   public func start(listeners: [ListenerAddress]) async throws {
     let environment = self.environment
+    let peers = PeerWatch(of: id, environment)
+    BrokerMetrics.observe(peers, in: environment.metrics)
     let calls = BrokerMembership(
       coordinators: coordinators, name: environment.name, incarnation: incarnation, listeners: listeners,
       rack: environment.configuration[NodeKeys.rack], folders: folders, health: health,
-      progress: progress, lease: lanes.lease, sizes: sizes, logger: environment.logger)
+      progress: progress, lease: lanes.lease, sizes: sizes, peers: peers, logger: environment.logger)
     let membership = Membership(
       calls: calls, view: environment.view, logger: environment.logger,
       granted: { [folders, directory, producerIDs] grant in
@@ -115,6 +117,7 @@ public final class BrokerNode: NodeService {
     let tasks = [
       environment.runUntilFailure { try await membership.run() },
       environment.runUntilFailure { try await replica.run() },
+      environment.runUntilFailure { try await peers.run() },
     ]
     running.withLock { $0 = (membership, tasks) }
     follow(membership)

@@ -44,6 +44,8 @@ final class BrokerProcess: MetadataFollower {
   private(set) lazy var directory = SimulatedDirectory(of: self)
   /// Called after a clean shutdown; nil unless one was requested.
   private var onStopped: (() -> Void)?
+  /// The brokers that it could not reach when it last looked.
+  private var unreachable: [BrokerID: BrokerEpoch] = [:]
   private var outlets: [InSyncSet.Member: FollowerOutlet] = [:]
   /// The shared rate limit for followers that are catching up.
   lazy var catchUpQuota = ByteQuota(bytesPerSecond: 200_000, at: world.now)
@@ -129,8 +131,21 @@ final class BrokerProcess: MetadataFollower {
   private func heartbeat() {
     world.after(.seconds(1), self) { [self] in
       for folder in directory.folders { folder.writeList() }
+      watchPeers()
       sendHeartbeat()
       heartbeat()
+    }
+  }
+
+  /// Reports at once, unlike a real broker, so that shorter cuts move leaders too.
+  private func watchPeers() {
+    unreachable = [:]
+    for peer in image.brokers where peer.id != id && peer.availability == .active {
+      let other = Address.broker(peer.id)
+      guard world.network.isCut(from: address, to: other) || world.network.isCut(from: other, to: address) else {
+        continue
+      }
+      unreachable[peer.id] = peer.epoch
     }
   }
 
@@ -139,7 +154,7 @@ final class BrokerProcess: MetadataFollower {
     let heartbeat = BrokerHeartbeat(
       id: id, epoch: epoch, appliedEndOffset: image.endOffset, wantsShutdown: onStopped != nil,
       folderFaults: directory.faults,
-      damaged: directory.damages.mapValues(\.found))
+      damaged: directory.damages.mapValues(\.found), unreachable: unreachable)
     ask(.brokerHeartbeat(heartbeat)) { [self] answer in
       if case .success(.brokerHeartbeat(let reply))? = answer, reply.mayShutDown, self.epoch == epoch {
         return end()

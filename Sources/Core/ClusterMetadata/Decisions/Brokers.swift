@@ -97,8 +97,10 @@ extension Draft {
 
   /// Handles a broker's heartbeat: unfences the broker once it has caught up with the metadata, and starts an orderly
   /// shutdown when it asks for one.
-  mutating func brokerHeartbeat(_ heartbeat: BrokerHeartbeat) throws(Refusal) -> BrokerHeartbeat.Reply {
+  mutating func brokerHeartbeat(_ heartbeat: BrokerHeartbeat, at now: Instant) throws(Refusal) -> BrokerHeartbeat.Reply
+  {
     let broker = try checkBroker(heartbeat.id, epoch: heartbeat.epoch)
+    reachability.note(heartbeat, at: now)
     if broker.folderFaults != heartbeat.folderFaults {
       emit(.brokerFoldersChanged(broker.id, heartbeat.folderFaults))
       settlePartitions(on: [broker.id])
@@ -111,6 +113,7 @@ extension Draft {
     switch (broker.availability, heartbeat.wantsShutdown) {
     case (.fenced, false):
       if heartbeat.appliedEndOffset.rawValue > broker.epoch.rawValue {
+        reachability.noteReturn(of: broker.id, lease: policy.lease, at: now)
         changeAvailability(of: broker.id, to: .active)
       }
     case (.active, true): changeAvailability(of: broker.id, to: .shuttingDown)

@@ -12,6 +12,7 @@ struct Draft: Sendable {
   var triedPartitionCount = 0
   /// The damaged replicas in each broker's latest heartbeat. The image does not say if a leader is one of them.
   var reportedDamage: [BrokerID: Set<TopicPartition>] = [:]
+  var reachability = Reachability()
   let policy: MetadataPolicy
 
   init(image: MetadataImage, policy: MetadataPolicy) {

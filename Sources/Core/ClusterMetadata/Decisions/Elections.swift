@@ -54,7 +54,7 @@ extension Draft {
       throw Refusal(
         .leaderNotAvailable,
         "broker \(preferred), the preferred leader of \(name(place)), is not active and in sync, is being drained, "
-          + "or has a full disk")
+          + "has a full disk, or is out of another replica's reach")
     }
     if !validateOnly { put(state.after { $0.leader = preferred }, at: place) }
     return preferred
@@ -105,10 +105,11 @@ extension Draft {
     return state.replicas.first { isAbsent($0) && image.broker($0.broker)?.isUsable ?? false }?.broker
   }
 
-  /// True if the broker is in sync, undamaged, and available to lead the partition.
+  /// True if the broker is in sync, undamaged, and available to lead the partition. One replica that cannot reach it
+  /// is enough to prevent this, though not to depose it: so leadership does not move back and forth.
   func canLead(_ id: BrokerID, _ state: PartitionState) -> Bool {
     !state.isInDoubt && state.isr.contains(id) && !state.isDamaged(id)
-      && image.broker(id)?.isWilling(state.folder(on: id)) ?? false
+      && image.broker(id)?.isWilling(state.folder(on: id)) == true && isReached(id, from: state.replicas)
   }
 
   /// The partition's name for messages.

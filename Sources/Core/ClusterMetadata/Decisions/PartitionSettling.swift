@@ -5,8 +5,10 @@ extension PartitionState {
   struct Circumstances {
     /// Whether a broker can lead.
     let availability: (BrokerID) -> BrokerAvailability
-    /// Whether a broker can lead, is not being drained and has disk space.
+    /// Whether a broker can lead, is not being drained, has disk space and is not cut off.
     let isWilling: (BrokerID) -> Bool
+    /// Whether there are other active replicas, and none of them can reach a broker.
+    let isCutOff: (BrokerID) -> Bool
     /// The number of in-sync replicas required for a write.
     let insyncReplicasMin: Int
     /// The same number once the current move is complete.
@@ -15,7 +17,8 @@ extension PartitionState {
     /// The circumstances once the current move is complete.
     var afterMove: Circumstances {
       Circumstances(
-        availability: availability, isWilling: isWilling, insyncReplicasMin: insyncReplicasMinOfTarget,
+        availability: availability, isWilling: isWilling, isCutOff: isCutOff,
+        insyncReplicasMin: insyncReplicasMinOfTarget,
         insyncReplicasMinOfTarget: insyncReplicasMinOfTarget)
     }
   }
@@ -51,6 +54,8 @@ extension PartitionState {
   /// - The in-sync set keeps its active members. If there are none, it keeps those that are shutting down; if there are
   ///   none either, it becomes the first active eligible replica. Otherwise it stays unchanged, as its members hold
   ///   what was acknowledged.
+  /// - Active members that are cut off could never acknowledge anything. They make way for an eligible replica that is
+  ///   not.
   /// - Replicas that leave the set while it is below its minimum remain eligible to lead.
   /// - Damaged replicas are left out as soon as another member can lead. If all members are damaged and available, the
   ///   one with the most complete log leads; if their logs are all empty, there is no leader.
@@ -93,10 +98,15 @@ extension PartitionState {
       brokers.filter { circumstances.availability($0) == wanted && !isDamaged($0) }
     }
     let active = sound(isr, .active)
-    if !active.isEmpty { return active }
+    let eligible = sound(eligibleLeaders, .active)
+    let reachable = eligible.first { !circumstances.isCutOff($0) }
+    if !active.isEmpty {
+      guard let reachable, active.allSatisfy(circumstances.isCutOff) else { return active }
+      return [reachable]
+    }
     let leaving = sound(isr, .shuttingDown)
     if !leaving.isEmpty { return leaving }
-    if let rescuer = sound(eligibleLeaders, .active).first { return [rescuer] }
+    if let rescuer = reachable ?? eligible.first { return [rescuer] }
     return isr
   }
 
@@ -120,7 +130,8 @@ extension PartitionState {
       state.damaged = damaged.filter { state.eligibleLeaders.contains($0.broker) }
       if state.finishMove(in: circumstances) { return state.settle(in: circumstances.afterMove) }
       // A leader with a full disk, or one being drained, may only have led because no other one could.
-      if leader.map(circumstances.isWilling) == false, newISR.contains(where: circumstances.isWilling) {
+      guard let leader, !circumstances.isWilling(leader) else { return }
+      if circumstances.isCutOff(leader) || newISR.contains(where: circumstances.isWilling) {
         state.settle(in: circumstances)
       }
     }
@@ -147,10 +158,11 @@ extension Draft {
   func circumstances(_ topic: TopicID, _ state: PartitionState) -> PartitionState.Circumstances {
     let configuration = image.topic(topic)?.configuration ?? .default
     // A closure that held the whole draft would have it copied by every change.
-    let brokers = image.brokersByID
+    let (brokers, reachability) = (image.brokersByID, reachability)
+    func isCutOff(_ id: BrokerID) -> Bool { reachability.isCutOff(id, from: state.replicas, brokers) }
     return PartitionState.Circumstances(
       availability: { brokers[$0]?.availability(of: state.folder(on: $0)) ?? .fenced },
-      isWilling: { brokers[$0]?.isWilling(state.folder(on: $0)) ?? false },
+      isWilling: { brokers[$0]?.isWilling(state.folder(on: $0)) == true && !isCutOff($0) }, isCutOff: isCutOff,
       insyncReplicasMin: configuration.insyncReplicasMin(replicationFactor: state.replicationFactor),
       insyncReplicasMinOfTarget: configuration.insyncReplicasMin(replicationFactor: max(state.target.count, 1)))
   }

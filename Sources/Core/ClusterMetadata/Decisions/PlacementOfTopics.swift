@@ -69,10 +69,12 @@ extension Draft {
     return assignments.map { replicas in newPartition(replicas.map { placement.place(on: $0) }) }
   }
 
-  /// Creates a partition. As it is empty, all its active replicas are in sync; the first of them leads.
+  /// Creates a partition. As it is empty, all its active replicas are in sync; the first that the others can
+  /// reach leads.
   private func newPartition(_ replicas: [ReplicaPlace]) -> PartitionState {
     let isr = replicas.filter { image.broker($0.broker)?.availability(of: $0.folder) == .active }.map(\.broker)
+    let leader = isr.first { isReached($0, from: replicas) } ?? isr.first
     return PartitionState(
-      replicas: replicas, isr: isr, leader: isr.first, leaderEpoch: image.recoveryEpoch, epoch: .zero)
+      replicas: replicas, isr: isr, leader: leader, leaderEpoch: image.recoveryEpoch, epoch: .zero)
   }
 }

@@ -83,6 +83,7 @@ public enum NewswireInternalV1 {
     NewswireInternalV1.FolderUse.self,
     NewswireInternalV1.RegisterBrokerResponse.self,
     NewswireInternalV1.BrokerHeartbeatRequest.self,
+    NewswireInternalV1.UnreachableBroker.self,
     NewswireInternalV1.PartitionSize.self,
     NewswireInternalV1.BrokerHeartbeatResponse.self,
     NewswireInternalV1.AlterPartitionsRequest.self,

@@ -223,6 +223,9 @@ extension NewswireInternalV1 {
     ///
     /// Nil if it is not there.
     public var roomBytes: Int64? = nil
+    /// The active brokers that it has not been able to reach for as long as a lease lasts. A broker leads a partition whose
+    /// other replicas all say that of it only if none of them can.
+    public var unreachableBrokers: [NewswireInternalV1.UnreachableBroker] = []
 
     /// The message with every field at its default.
     public init() {}
@@ -237,7 +240,8 @@ extension NewswireInternalV1 {
       fullFolderIDs: [[UInt8]] = [],
       damagedLogs: [NewswireInternalV1.DamagedLog] = [],
       partitionSizes: [NewswireInternalV1.PartitionSize] = [],
-      roomBytes: Int64? = nil
+      roomBytes: Int64? = nil,
+      unreachableBrokers: [NewswireInternalV1.UnreachableBroker] = []
     ) {
       self.brokerID = brokerID
       self.brokerEpoch = brokerEpoch
@@ -248,6 +252,27 @@ extension NewswireInternalV1 {
       self.damagedLogs = damagedLogs
       self.partitionSizes = partitionSizes
       self.roomBytes = roomBytes
+      self.unreachableBrokers = unreachableBrokers
+    }
+  }
+
+  /// A broker's process that another broker cannot reach.
+  public struct UnreachableBroker: Message {
+    /// The broker's id.
+    public var brokerID: Int32 = 0
+    /// The epoch of the process's registration.
+    public var brokerEpoch: Int64 = 0
+
+    /// The message with every field at its default.
+    public init() {}
+
+    /// The message with these fields; what is left out has its default.
+    public init(
+      brokerID: Int32 = 0,
+      brokerEpoch: Int64 = 0
+    ) {
+      self.brokerID = brokerID
+      self.brokerEpoch = brokerEpoch
     }
   }
 
@@ -518,11 +543,12 @@ extension NewswireInternalV1 {
     ]
   }
 
-  /// Served by brokers and group coordinators to coordinators.
+  /// Served by brokers and group coordinators to coordinators, and by brokers to each other.
   public enum NodeProcess {
     /// The service's full name.
     public static let serviceName = "newswire.internal.v1.NodeProcess"
-    /// Identifies the process at this address. Called when the connection to a registered process is lost.
+    /// Identifies the process at this address. A coordinator calls it when its connection to a registered process is
+    /// lost. Brokers call it every second, to find those that they cannot reach.
     ///
     /// Errors: none of its own.
     public static let identifyProcess = Method<NewswireInternalV1.IdentifyProcessRequest, NewswireInternalV1.IdentifyProcessResponse>(
@@ -760,6 +786,7 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
     CValue.assign(&self.damagedLogs, wire.pointee.damaged_logs, wire.pointee.n_damaged_logs)
     CValue.assign(&self.partitionSizes, wire.pointee.partition_sizes, wire.pointee.n_partition_sizes)
     self.roomBytes = wire.pointee.room_bytes_presence_case.rawValue == 9 ? .some(wire.pointee.room_bytes) : nil
+    CValue.assign(&self.unreachableBrokers, wire.pointee.unreachable_brokers, wire.pointee.n_unreachable_brokers)
   }
 
   package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__BrokerHeartbeatRequest>, in arena: Arena) {
@@ -776,6 +803,32 @@ extension NewswireInternalV1.BrokerHeartbeatRequest: WireMessage {
       wire.pointee.room_bytes_presence_case = .init(9)
       wire.pointee.room_bytes = value
     }
+    (wire.pointee.n_unreachable_brokers, wire.pointee.unreachable_brokers) = arena.messages(self.unreachableBrokers)
+  }
+}
+
+extension NewswireInternalV1.UnreachableBroker: WireMessage {
+  /// The message's full name.
+  public static let messageName = "newswire.internal.v1.UnreachableBroker"
+  package typealias Wire = Newswire__Internal__V1__UnreachableBroker
+  package static let schema = MessageSchema(of: Newswire__Internal__V1__UnreachableBroker.self, newswire__internal__v1__unreachable_broker__init)
+
+  /// Reads the message from its bytes; throws if they are not exactly one.
+  public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
+  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// The message as bytes.
+  public func encoded() -> EncodedMessage { WireCodec.encode(self) }
+
+  package mutating func assign(_ wire: UnsafePointer<Newswire__Internal__V1__UnreachableBroker>) {
+    self.brokerID = wire.pointee.broker_id
+    self.brokerEpoch = wire.pointee.broker_epoch
+  }
+
+  package func fill(_ wire: UnsafeMutablePointer<Newswire__Internal__V1__UnreachableBroker>, in arena: Arena) {
+    newswire__internal__v1__unreachable_broker__init(wire)
+    wire.pointee.broker_id = self.brokerID
+    wire.pointee.broker_epoch = self.brokerEpoch
   }
 }
 

@@ -43,8 +43,6 @@ final class LeaderLink: DeferredWork {
   private static let pauses = Duration.milliseconds(50)...Duration.seconds(1)
   /// The backoff is reset after a call that lasted this long.
   private static let goodAfter = Duration.seconds(2)
-  /// A leader that cannot be reached for this long is reported. One that has died is replaced earlier.
-  private static let reportAfter = Duration.seconds(8)
 
   let leader: BrokerID
   private let lane: BrokerLane
@@ -163,12 +161,6 @@ final class LeaderLink: DeferredWork {
     stream.open(
       channel,
       saying: NewswireInternalV1.ReplicateRequest(brokerID: own.broker.rawValue, brokerEpoch: own.epoch.rawValue))
-    lane.loop.schedule(after: Self.reportAfter) { [weak self, weak stream] in
-      guard let self, case .opening(let current) = state, current === stream, !isIdle, let target else { return }
-      lane.logger.once(
-        key: "unreachable leader \(leader)", .warning, "leader cannot be reached: check its address and the firewall",
-        ["leader": "broker \(leader)", "cause": "\(target.channel.connectionReport)"])
-    }
   }
 
   private func channel() -> Channel? {

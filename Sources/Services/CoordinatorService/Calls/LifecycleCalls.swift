@@ -83,7 +83,7 @@ struct LifecycleCalls {
         id: BrokerID(request.brokerID), epoch: BrokerEpoch(request.brokerEpoch),
         appliedEndOffset: MetadataOffset(request.metadataOffset), wantsShutdown: request.wantShutdown,
         folderFaults: faults, damaged: try damaged(request.damagedLogs), sizes: try sizes(request.partitionSizes),
-        roomBytes: request.roomBytes.map { Int($0) }))
+        roomBytes: request.roomBytes.map { Int($0) }, unreachable: try unreachable(request.unreachableBrokers)))
     progress.note(.broker(BrokerID(request.brokerID)), appliedEnd: MetadataOffset(request.metadataOffset))
     // The broker may stop once the other nodes know the new leaders, so that neither they nor their callers come back
     // to it.
@@ -189,6 +189,11 @@ struct LifecycleCalls {
       sizes[place] = Int(min(max(one.sizeBytes, 0), 1 << 44))
     }
     return sizes
+  }
+
+  private func unreachable(_ said: [Wire.UnreachableBroker]) throws(Refusal) -> [BrokerID: BrokerEpoch] {
+    try checkCount(said.count, "unreachable_brokers")
+    return Dictionary(said.map { (BrokerID($0.brokerID), BrokerEpoch($0.brokerEpoch)) }, uniquingKeysWith: max)
   }
 
   private func checkCount(_ count: Int, _ field: String) throws(Refusal) {

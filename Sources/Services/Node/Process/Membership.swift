@@ -20,16 +20,18 @@ public struct MembershipGrant: Hashable, Sendable {
   public let cluster: UUID128
   /// How often the node must send a heartbeat.
   public let heartbeatInterval: Duration
+  /// How long the coordinator waits for the next one.
+  public let lease: Duration
   /// How long to wait for the answer to one. A coordinator whose disk stalls holds it back, and the next heartbeat must
   /// still arrive within the lease.
-  public let heartbeatTimeout: Duration
+  public var heartbeatTimeout: Duration { min(.seconds(3), lease / 2) }
 
   /// A registration with the given epoch.
   public init(epoch: Int64, cluster: UUID128, heartbeatInterval: Duration, lease: Duration) {
     self.epoch = epoch
     self.cluster = cluster
     self.heartbeatInterval = heartbeatInterval
-    heartbeatTimeout = min(.seconds(3), lease / 2)
+    self.lease = lease
   }
 
   /// The same registration at a coordinator that may since have been given a shorter lease.

@@ -2,14 +2,14 @@ internal import Messages
 public import Model
 public import Transport
 
-/// The `NodeProcess` service: lets a coordinator check that the process answering here is the one that registered.
+/// The `NodeProcess` service: lets other nodes check that the process answering here is the one that registered.
 public struct ProcessCalls: Sendable {
   private let incarnation: UUID128
 
   /// Calls for the process that registers with `incarnation`.
   public init(incarnation: UUID128) { self.incarnation = incarnation }
 
-  /// The service's name. Only coordinators may call it.
+  /// The service's name.
   public static let serviceName = NewswireInternalV1.NodeProcess.serviceName
 
   /// Registers the calls.

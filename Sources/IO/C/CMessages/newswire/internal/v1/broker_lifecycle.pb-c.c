@@ -367,6 +367,51 @@ void   newswire__internal__v1__broker_heartbeat_request__free_unpacked
   assert(message->base.descriptor == &newswire__internal__v1__broker_heartbeat_request__descriptor);
   protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
 }
+void   newswire__internal__v1__unreachable_broker__init
+                     (Newswire__Internal__V1__UnreachableBroker         *message)
+{
+  static const Newswire__Internal__V1__UnreachableBroker init_value = NEWSWIRE__INTERNAL__V1__UNREACHABLE_BROKER__INIT;
+  *message = init_value;
+}
+size_t newswire__internal__v1__unreachable_broker__get_packed_size
+                     (const Newswire__Internal__V1__UnreachableBroker *message)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__unreachable_broker__descriptor);
+  return protobuf_c_message_get_packed_size ((const ProtobufCMessage*)(message));
+}
+size_t newswire__internal__v1__unreachable_broker__pack
+                     (const Newswire__Internal__V1__UnreachableBroker *message,
+                      uint8_t       *out)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__unreachable_broker__descriptor);
+  return protobuf_c_message_pack ((const ProtobufCMessage*)message, out);
+}
+size_t newswire__internal__v1__unreachable_broker__pack_to_buffer
+                     (const Newswire__Internal__V1__UnreachableBroker *message,
+                      ProtobufCBuffer *buffer)
+{
+  assert(message->base.descriptor == &newswire__internal__v1__unreachable_broker__descriptor);
+  return protobuf_c_message_pack_to_buffer ((const ProtobufCMessage*)message, buffer);
+}
+Newswire__Internal__V1__UnreachableBroker *
+       newswire__internal__v1__unreachable_broker__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data)
+{
+  return (Newswire__Internal__V1__UnreachableBroker *)
+     protobuf_c_message_unpack (&newswire__internal__v1__unreachable_broker__descriptor,
+                                allocator, len, data);
+}
+void   newswire__internal__v1__unreachable_broker__free_unpacked
+                     (Newswire__Internal__V1__UnreachableBroker *message,
+                      ProtobufCAllocator *allocator)
+{
+  if(!message)
+    return;
+  assert(message->base.descriptor == &newswire__internal__v1__unreachable_broker__descriptor);
+  protobuf_c_message_free_unpacked ((ProtobufCMessage*)message, allocator);
+}
 void   newswire__internal__v1__partition_size__init
                      (Newswire__Internal__V1__PartitionSize         *message)
 {
@@ -1305,7 +1350,7 @@ const ProtobufCMessageDescriptor newswire__internal__v1__register_broker_respons
   (ProtobufCMessageInit) newswire__internal__v1__register_broker_response__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_request__field_descriptors[9] =
+static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_request__field_descriptors[10] =
 {
   {
     "broker_id",
@@ -1415,6 +1460,18 @@ static const ProtobufCFieldDescriptor newswire__internal__v1__broker_heartbeat_r
     0 | PROTOBUF_C_FIELD_FLAG_ONEOF,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "unreachable_brokers",
+    10,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, n_unreachable_brokers),
+    offsetof(Newswire__Internal__V1__BrokerHeartbeatRequest, unreachable_brokers),
+    &newswire__internal__v1__unreachable_broker__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned newswire__internal__v1__broker_heartbeat_request__field_indices_by_name[] = {
   1,   /* field[1] = broker_epoch */
@@ -1425,12 +1482,13 @@ static const unsigned newswire__internal__v1__broker_heartbeat_request__field_in
   2,   /* field[2] = metadata_offset */
   7,   /* field[7] = partition_sizes */
   8,   /* field[8] = room_bytes */
+  9,   /* field[9] = unreachable_brokers */
   3,   /* field[3] = want_shutdown */
 };
 static const ProtobufCIntRange newswire__internal__v1__broker_heartbeat_request__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 9 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor newswire__internal__v1__broker_heartbeat_request__descriptor =
 {
@@ -1440,11 +1498,62 @@ const ProtobufCMessageDescriptor newswire__internal__v1__broker_heartbeat_reques
   "Newswire__Internal__V1__BrokerHeartbeatRequest",
   "newswire.internal.v1",
   sizeof(Newswire__Internal__V1__BrokerHeartbeatRequest),
-  9,
+  10,
   newswire__internal__v1__broker_heartbeat_request__field_descriptors,
   newswire__internal__v1__broker_heartbeat_request__field_indices_by_name,
   1,  newswire__internal__v1__broker_heartbeat_request__number_ranges,
   (ProtobufCMessageInit) newswire__internal__v1__broker_heartbeat_request__init,
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor newswire__internal__v1__unreachable_broker__field_descriptors[2] =
+{
+  {
+    "broker_id",
+    1,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT32,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__UnreachableBroker, broker_id),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "broker_epoch",
+    2,
+    PROTOBUF_C_LABEL_NONE,
+    PROTOBUF_C_TYPE_INT64,
+    0,   /* quantifier_offset */
+    offsetof(Newswire__Internal__V1__UnreachableBroker, broker_epoch),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned newswire__internal__v1__unreachable_broker__field_indices_by_name[] = {
+  1,   /* field[1] = broker_epoch */
+  0,   /* field[0] = broker_id */
+};
+static const ProtobufCIntRange newswire__internal__v1__unreachable_broker__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor newswire__internal__v1__unreachable_broker__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "newswire.internal.v1.UnreachableBroker",
+  "UnreachableBroker",
+  "Newswire__Internal__V1__UnreachableBroker",
+  "newswire.internal.v1",
+  sizeof(Newswire__Internal__V1__UnreachableBroker),
+  2,
+  newswire__internal__v1__unreachable_broker__field_descriptors,
+  newswire__internal__v1__unreachable_broker__field_indices_by_name,
+  1,  newswire__internal__v1__unreachable_broker__number_ranges,
+  (ProtobufCMessageInit) newswire__internal__v1__unreachable_broker__init,
   NULL,NULL,NULL    /* reserved[123] */
 };
 static const ProtobufCFieldDescriptor newswire__internal__v1__partition_size__field_descriptors[3] =

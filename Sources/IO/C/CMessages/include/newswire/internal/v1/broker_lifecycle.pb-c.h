@@ -23,6 +23,7 @@ typedef struct Newswire__Internal__V1__DamagedLog Newswire__Internal__V1__Damage
 typedef struct Newswire__Internal__V1__FolderUse Newswire__Internal__V1__FolderUse;
 typedef struct Newswire__Internal__V1__RegisterBrokerResponse Newswire__Internal__V1__RegisterBrokerResponse;
 typedef struct Newswire__Internal__V1__BrokerHeartbeatRequest Newswire__Internal__V1__BrokerHeartbeatRequest;
+typedef struct Newswire__Internal__V1__UnreachableBroker Newswire__Internal__V1__UnreachableBroker;
 typedef struct Newswire__Internal__V1__PartitionSize Newswire__Internal__V1__PartitionSize;
 typedef struct Newswire__Internal__V1__BrokerHeartbeatResponse Newswire__Internal__V1__BrokerHeartbeatResponse;
 typedef struct Newswire__Internal__V1__AlterPartitionsRequest Newswire__Internal__V1__AlterPartitionsRequest;
@@ -159,6 +160,8 @@ struct  Newswire__Internal__V1__BrokerHeartbeatRequest
   Newswire__Internal__V1__DamagedLog **damaged_logs;
   size_t n_partition_sizes;
   Newswire__Internal__V1__PartitionSize **partition_sizes;
+  size_t n_unreachable_brokers;
+  Newswire__Internal__V1__UnreachableBroker **unreachable_brokers;
   Newswire__Internal__V1__BrokerHeartbeatRequest__RoomBytesPresenceCase room_bytes_presence_case;
   union {
     int64_t room_bytes;
@@ -166,7 +169,18 @@ struct  Newswire__Internal__V1__BrokerHeartbeatRequest
 };
 #define NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__broker_heartbeat_request__descriptor) \
-    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__ROOM_BYTES_PRESENCE__NOT_SET, {0} }
+    , 0, 0, 0, 0, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NEWSWIRE__INTERNAL__V1__BROKER_HEARTBEAT_REQUEST__ROOM_BYTES_PRESENCE__NOT_SET, {0} }
+
+
+struct  Newswire__Internal__V1__UnreachableBroker
+{
+  ProtobufCMessage base;
+  int32_t broker_id;
+  int64_t broker_epoch;
+};
+#define NEWSWIRE__INTERNAL__V1__UNREACHABLE_BROKER__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&newswire__internal__v1__unreachable_broker__descriptor) \
+    , 0, 0 }
 
 
 struct  Newswire__Internal__V1__PartitionSize
@@ -437,6 +451,25 @@ Newswire__Internal__V1__BrokerHeartbeatRequest *
 void   newswire__internal__v1__broker_heartbeat_request__free_unpacked
                      (Newswire__Internal__V1__BrokerHeartbeatRequest *message,
                       ProtobufCAllocator *allocator);
+/* Newswire__Internal__V1__UnreachableBroker methods */
+void   newswire__internal__v1__unreachable_broker__init
+                     (Newswire__Internal__V1__UnreachableBroker         *message);
+size_t newswire__internal__v1__unreachable_broker__get_packed_size
+                     (const Newswire__Internal__V1__UnreachableBroker   *message);
+size_t newswire__internal__v1__unreachable_broker__pack
+                     (const Newswire__Internal__V1__UnreachableBroker   *message,
+                      uint8_t             *out);
+size_t newswire__internal__v1__unreachable_broker__pack_to_buffer
+                     (const Newswire__Internal__V1__UnreachableBroker   *message,
+                      ProtobufCBuffer     *buffer);
+Newswire__Internal__V1__UnreachableBroker *
+       newswire__internal__v1__unreachable_broker__unpack
+                     (ProtobufCAllocator  *allocator,
+                      size_t               len,
+                      const uint8_t       *data);
+void   newswire__internal__v1__unreachable_broker__free_unpacked
+                     (Newswire__Internal__V1__UnreachableBroker *message,
+                      ProtobufCAllocator *allocator);
 /* Newswire__Internal__V1__PartitionSize methods */
 void   newswire__internal__v1__partition_size__init
                      (Newswire__Internal__V1__PartitionSize         *message);
@@ -634,6 +667,9 @@ typedef void (*Newswire__Internal__V1__RegisterBrokerResponse_Closure)
 typedef void (*Newswire__Internal__V1__BrokerHeartbeatRequest_Closure)
                  (const Newswire__Internal__V1__BrokerHeartbeatRequest *message,
                   void *closure_data);
+typedef void (*Newswire__Internal__V1__UnreachableBroker_Closure)
+                 (const Newswire__Internal__V1__UnreachableBroker *message,
+                  void *closure_data);
 typedef void (*Newswire__Internal__V1__PartitionSize_Closure)
                  (const Newswire__Internal__V1__PartitionSize *message,
                   void *closure_data);
@@ -675,6 +711,7 @@ extern const ProtobufCMessageDescriptor newswire__internal__v1__damaged_log__des
 extern const ProtobufCMessageDescriptor newswire__internal__v1__folder_use__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__register_broker_response__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__broker_heartbeat_request__descriptor;
+extern const ProtobufCMessageDescriptor newswire__internal__v1__unreachable_broker__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__partition_size__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__broker_heartbeat_response__descriptor;
 extern const ProtobufCMessageDescriptor newswire__internal__v1__alter_partitions_request__descriptor;
