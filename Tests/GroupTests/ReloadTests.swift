@@ -102,6 +102,17 @@ struct ReloadTests {
     #expect(try !other.beat(&harness).assignment.isEmpty)
   }
 
+  @Test("callers are told why the shard is being loaded again")
+  mutating func cause() throws {
+    let loss = Refusal(.coordinatorNotAvailable, "the log has no leader")
+    harness.handle(.lost(loss))
+    harness.writesAtOnce = false
+    harness.handle(.opened)
+    let token = harness.send(.listGroups(ListGroups()))
+    guard case .failure(let refusal) = harness.answers[token] else { throw UnexpectedReply() }
+    #expect(refusal == loss)
+  }
+
   @Test("partitions that were added meanwhile are assigned")
   mutating func topics() throws {
     harness.handle(.lost(Refusal(.coordinatorNotAvailable, "the log has no leader")))

@@ -60,6 +60,8 @@ public struct GroupShard: Sendable {
   private var phase: Phase
   /// Kept from when the shard is lost until it is active again.
   private var remains: ActiveShard.Remains?
+  /// Why the shard was last lost. Loading may fail again and again for that reason.
+  private var loss: Refusal?
   /// The topics that have been deleted while the shard was not active.
   private var deleted: [TopicID] = []
 
@@ -108,7 +110,7 @@ public struct GroupShard: Sendable {
     case .written(let id): withActive { $0.written(upTo: id, at: now, into: &effects) }
     case .lost(let refusal):
       if case .active(var shard) = phase { remains = shard.abandon(refusal, at: now, into: &effects) }
-      phase = .closed(refusal)
+      (phase, loss) = (.closed(refusal), refusal)
     case .requestReceived(let request, let token):
       let isActive = withActive { $0.decide(request, token, at: now, time: time, into: &effects) }
       if !isActive { effects.append(.reply(token, .failure(refusalWhileInactive))) }
@@ -124,7 +126,7 @@ public struct GroupShard: Sendable {
 
   private var refusalWhileInactive: Refusal {
     if case .closed(let refusal) = phase { return refusal }
-    return Refusal(.coordinatorNotAvailable, "shard \(index) of the groups is being loaded")
+    return Refusal(.coordinatorNotAvailable, loss?.message ?? "shard \(index) of the groups is being loaded")
   }
 
   /// Applies records up to this owner's fence, which comes after everything that earlier owners wrote.
