@@ -132,6 +132,9 @@ def test_the_command_line_shows_how_far_a_log_is_cleaned_and_compares_what_can_b
     assert verified.returncode == 0, verified.stderr + verified.stdout
     partition = json.loads(verified.stdout)["partitions"][0]
     assert partition["equal"] and partition["start_offset"] > 0 and partition["compacted_start_offset"] == 0
+    assert b"no longer compacted" not in described.stdout
+    assert cluster.run("topics", "alter", name, "--config", "cleanup.policy=delete").returncode == 0
+    until("the change", lambda: b"no longer compacted" in cluster.run("partitions", "describe", name).stdout)
 
 
 def test_a_record_without_a_key_is_refused(cluster, name, refused):

@@ -4,8 +4,12 @@ internal import Runtime
 
 /// Describes how far replicas have been compacted.
 enum CompactionText {
-  static func text(_ replicas: [Int32: LogDescription]) -> String {
-    byBroker(replicas.compactMapValues { log in log.compaction.map { text($0) + waiting($0, end: log.highWatermark) } })
+  /// `goesOn` is false if the topic is no longer compacted.
+  static func text(_ replicas: [Int32: LogDescription], goesOn: Bool) -> String {
+    byBroker(
+      replicas.compactMapValues { log in
+        log.compaction.map { text($0) + (goesOn ? waiting($0, end: log.highWatermark) : "; no longer compacted") }
+      })
   }
 
   /// Says why records are not dirty although they have not been cleaned.

@@ -74,6 +74,7 @@ enum PartitionCommands {
       let survey = await ReplicaSurvey(of: [name], on: Set(topics.flatMap(\.partitions).flatMap(\.replicas)), client)
       defer { survey.explainSilence() }
       let isCompacted = survey.logs.values.contains { $0.values.contains { $0.compaction != nil } }
+      let goesOn = topics.contains { $0.configs["cleanup.policy"]?.contains("compact") == true }
       var columns: [(title: String, alignment: Table.Alignment)] = [
         ("PARTITION", .right), ("LEADER", .right), ("EPOCH", .right), ("FIRST OFFSET", .right), ("END OFFSET", .right),
         (isCompacted ? "OFFSETS" : "RECORDS", .right), ("REPLICAS", .left), ("IN SYNC", .left), ("STATE", .left),
@@ -94,7 +95,7 @@ enum PartitionCommands {
           shown(count), numbersText(partition.replicas), numbersText(partition.inSyncReplicas),
           state(partition, problems), ScrubText.text(replicas),
         ]
-        table.add(isCompacted ? row + [CompactionText.text(replicas)] : row)
+        table.add(isCompacted ? row + [CompactionText.text(replicas, goesOn: goesOn)] : row)
         values.append(
           .object(
             members(partition) + [
