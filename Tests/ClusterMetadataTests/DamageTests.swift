@@ -332,6 +332,18 @@ struct DamageTests {
     #expect(try state(cluster).leaderEpoch == before.next.next)
   }
 
+  @Test("a drain is stuck while the only replica is damaged")
+  func drainOfDamaged() throws {
+    var cluster = try Cluster(brokers: 2)
+    try cluster.create("orders", assignments: [[1]])
+    let drain = MetadataRequest.drainBroker(BrokerID(1), isDraining: true, validateOnly: false)
+    for stuckCount in [0, 1] {
+      guard case .brokerDrained(let load) = try cluster.ask(drain) else { throw UnexpectedReply() }
+      #expect(load.stuckCount == stuckCount)
+      try tellDamage(&cluster, of: 1, foundIn: try state(cluster).leaderEpoch, end: position(0, 10))
+    }
+  }
+
   private func tellDamage(
     _ cluster: inout Cluster, of id: Int32, foundIn epoch: LeaderEpoch, end: OffsetAndEpoch = .nothing
   ) throws {

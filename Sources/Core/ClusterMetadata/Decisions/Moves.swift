@@ -28,7 +28,7 @@ extension Draft {
     _ place: TopicPartition, _ state: PartitionState, to target: [BrokerID]
   ) throws(Refusal) -> PartitionState {
     let moved = try state.moving(to: target, in: circumstances(place.topic, state), name(place))
-    guard let leader = state.leader, reportedDamage[leader]?.contains(place) == true,
+    guard let leader = state.leader, hasDamagedLeader(place, state),
       moved.settled(in: circumstances(place.topic, moved)).replicas.count < moved.replicas.count
     else { return moved }
     throw Refusal(
@@ -94,10 +94,15 @@ extension Draft {
     state.leader != nil && !state.adding.contains { isLost($0, state) } && !state.hasCopiedAll
   }
 
-  /// True if a move cannot end as things are: it lacks a leader to copy from, a new place, or enough live replicas.
+  private func hasDamagedLeader(_ place: TopicPartition, _ state: PartitionState) -> Bool {
+    state.leader.flatMap { reportedDamage[$0] }?.contains(place) == true
+  }
+
+  /// True if a move cannot end as things are: it lacks a sound leader to copy from, a new place, or enough live replicas.
   func isMoveStuck(_ place: TopicPartition, _ state: PartitionState) -> Bool {
     let lost = state.target.filter { isLost($0, state) }
     return state.leader == nil || lost.contains(where: state.isNewPlace)
+      || (state.replicationFactor == 1 && hasDamagedLeader(place, state))
       || state.target.contains { !state.hasReplica(on: $0) && image.broker($0)?.isUsable != true }
       || state.target.count - lost.count < circumstances(place.topic, state).insyncReplicasMinOfTarget
   }

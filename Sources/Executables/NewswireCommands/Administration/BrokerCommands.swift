@@ -49,10 +49,10 @@ enum BrokerCommands {
       guard left.replicasStuck > 0 else { return }
       let stuck = """
         \(left.replicasStuck) of its replicas cannot be moved: no other broker can take them, or their partition has \
-        no leader or too few live replicas. A drain goes on as soon as that changes.
+        no leader, too few live replicas, or only a damaged one. A drain goes on as soon as that changes.
         Add a broker, or reduce the topics' replicas: newswire topics alter TOPIC --replication-factor N.
         Those of __consumer_offsets, which are counted here, follow by themselves.
-        Partitions whose brokers are down: newswire partitions list --unhealthy.
+        Partitions that are damaged, or whose brokers are down: newswire partitions list --unhealthy.
         """
       if waits { throw CommandError(stuck) }
       StandardStreams.warn(stuck)

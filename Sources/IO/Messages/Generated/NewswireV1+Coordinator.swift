@@ -668,7 +668,7 @@ extension NewswireV1 {
     /// The number of replicas that it still has. At 0, the broker can be stopped and removed.
     public var replicasLeft: Int32 = 0
     /// The number of replicas that cannot be moved at the moment: no other broker can take them, or their partition has no
-    /// leader or too few live replicas. Also set with `validate_only`.
+    /// leader, too few live replicas, or only a damaged one. Also set with `validate_only`.
     public var replicasStuck: Int32 = 0
     /// Whether the broker is being drained now. `validate_only` follows a drain without undoing its cancellation.
     public var draining: Bool = false
