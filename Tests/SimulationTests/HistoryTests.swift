@@ -58,6 +58,14 @@ struct HistoryTests {
     #expect(report.counts[.unsyncedLosses] == 0)
   }
 
+  @Test("histories replace a leader that only the coordinator can reach")
+  func cutOffLeader() throws {
+    // Few cuts, because the coordinator waits until reports are steady.
+    let reports = (1...30).lazy.map { report($0) { ($0.faults, $0.faultCount, $0.brokers) = ([.cut], 4, 3) } }
+    let found = try #require(reports.first { $0.counts[.leadersCutOff, default: 0] > 0 })
+    #expect(found.violation == nil)
+  }
+
   @Test("histories reach what short faults and careful clients never would")
   func reach() {
     var totals = HistoryTotals()

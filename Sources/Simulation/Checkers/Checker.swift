@@ -301,6 +301,9 @@ extension Checker {
       case .partitionChanged(let place, let state):
         if let before = changed[place] ?? image.partition(place) {
           check(place, from: before, to: state)
+          if let old = before.leader, let new = state.leader, new != old, isReportedCutOff(old, by: new) {
+            world.count(.leadersCutOff)
+          }
           for broker in state.isr where !before.members.contains(broker) && state.leaderEpoch == before.leaderEpoch {
             joined(place, in: state.leaderEpoch, image.broker(broker))
           }
@@ -312,6 +315,13 @@ extension Checker {
     }
     metadata += records
     world.fold(UInt64(metadata.count))
+  }
+
+  private func isReportedCutOff(_ broker: BrokerID, by other: BrokerID) -> Bool {
+    guard (world.process(at: .broker(other)) as? BrokerProcess)?.unreachable[broker] != nil else { return false }
+    // Otherwise, it has lost its lease.
+    let address = Address.broker(broker)
+    return !world.network.isCut(from: address, to: .coordinator) && world.process(at: address) != nil
   }
 
   /// Checks that a replica that joins the in-sync set holds what was acknowledged, unless it is about to report a loss.

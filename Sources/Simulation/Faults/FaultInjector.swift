@@ -175,16 +175,22 @@ final class FaultInjector {
     let own = Address.broker(machine.id)
     let others = cluster.addresses.filter { $0 != own }
     guard let single = others.randomElement(using: &chance) else { return nil }
-    let chosen = chance.chance(0.4) ? others : [single]
+    let brokers = cluster.machines.map { Address.broker($0.id) }.filter { $0 != own }
+    // A broker that keeps its lease is replaced later than one that loses it.
+    let (chosen, name, longest) =
+      switch Int.random(in: 0..<10, using: &chance) {
+      case 0..<3: (others, "all", 8000)
+      case 3..<6 where !brokers.isEmpty: (brokers, "the other brokers", 16_000)
+      default: ([single], "node \(single.number)", 8000)
+      }
     let direction = isOneWay ? Int.random(in: 1...2, using: &chance) : 0
     let lines = chosen.flatMap { other in
       (direction == 1 ? [] : [(own, other)]) + (direction == 2 ? [] : [(other, own)])
     }
-    let duration = chance.milliseconds(100...8000)
+    let duration = chance.milliseconds(100...longest)
     cut(lines, for: duration)
     let way = ["in both directions", "towards it", "from it"][direction]
-    return
-      "broker \(machine.id) cut off from \(chosen.count == 1 ? "node \(single.number)" : "all") \(way) for \(duration)"
+    return "broker \(machine.id) cut off from \(name) \(way) for \(duration)"
   }
 
   private func split(_ chance: inout Seeded) -> String? {

@@ -45,7 +45,7 @@ final class BrokerProcess: MetadataFollower {
   /// Called after a clean shutdown; nil unless one was requested.
   private var onStopped: (() -> Void)?
   /// The brokers that it could not reach when it last looked.
-  private var unreachable: [BrokerID: BrokerEpoch] = [:]
+  private(set) var unreachable: [BrokerID: BrokerEpoch] = [:]
   private var outlets: [InSyncSet.Member: FollowerOutlet] = [:]
   /// The shared rate limit for followers that are catching up.
   lazy var catchUpQuota = ByteQuota(bytesPerSecond: 200_000, at: world.now)

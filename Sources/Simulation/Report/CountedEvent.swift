@@ -34,6 +34,7 @@ public enum CountedEvent: String, CaseIterable, Sendable {
   case fencings = "fencings"
   case inSyncSetsChanged = "in-sync sets changed"
   case followersDropped = "followers dropped for lagging"
+  case leadersCutOff = "leaders replaced out of reach"
   case registrationsLost = "registrations lost"
   case logsFailed = "logs failed"
   case metadataLost = "metadata records lost unsynced"
