@@ -177,7 +177,8 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
         throws: CertificateError(
           "\(written.certificate) already exists; use --force to replace it")
       ) { try folder.issue(request) }
-      #expect(throws: CertificateError.self) { try folder.makeAuthorities(cluster: "test") }
+      let refusal = #expect(throws: CertificateError.self) { try folder.makeAuthorities(cluster: "test") }
+      #expect(refusal?.description.hasSuffix("every node and client needs a new certificate") == true)
       #expect(try CertificateFile.read(folder.files(of: .node).certificate) == authorityBefore)
       #expect(try CertificateFile.read(written.certificate) == before)
       #expect(try folder.issue(request, overwriting: true) == written)

@@ -46,8 +46,10 @@ public struct CertificateFolder: Sendable {
     cluster: String, validity: Duration = .seconds(3650 * 86_400), overwriting: Bool = false
   ) throws(CertificateError) {
     try create()
-    if !overwriting {
-      for kind in AuthorityKind.allCases { try refuseToReplace(files(of: kind)) }
+    if !overwriting, let file = AuthorityKind.allCases.compactMap({ existing(of: files(of: $0)) }).first {
+      throw CertificateError(
+        "\(file) already exists; use 'newswire certs issue' for more certificates. "
+          + "--force replaces both authorities, and then every node and client needs a new certificate")
     }
     for kind in AuthorityKind.allCases {
       let made = try CertificateAuthority.make(kind: kind, cluster: cluster, validity: validity)
@@ -71,7 +73,9 @@ public struct CertificateFolder: Sendable {
     _ request: CertificateRequest, to output: CertificateFolder? = nil, overwriting: Bool = false
   ) throws(CertificateError) -> Files {
     let files = (output ?? self).files(of: request)
-    if !overwriting { try refuseToReplace(files) }
+    if !overwriting, let file = existing(of: files) {
+      throw CertificateError("\(file) already exists; use --force to replace it")
+    }
     let issued = try authority(AuthorityKind(for: request.name.role)).issue(request)
     try output?.create()
     try write(issued, to: files, overwriting: overwriting)
@@ -84,11 +88,7 @@ public struct CertificateFolder: Sendable {
     }
   }
 
-  private func refuseToReplace(_ files: Files) throws(CertificateError) {
-    for file in [files.certificate, files.key] where access(file, F_OK) == 0 {
-      throw CertificateError("\(file) already exists; use --force to replace it")
-    }
-  }
+  private func existing(of files: Files) -> String? { [files.certificate, files.key].first { access($0, F_OK) == 0 } }
 
   /// Writes the key first, because a certificate is useless without its key, while a key alone does no harm.
   private func write(_ issued: IssuedCertificate, to files: Files, overwriting: Bool) throws(CertificateError) {
