@@ -142,3 +142,16 @@ def test_a_broker_that_waits_for_the_coordinator_does_not_seem_empty(tmp_path):
         with hanging(two.pid("coordinator-1")):
             two.restart("broker-2")
             until("the word", lambda: b"waits for the coordinator" in two.run("brokers", "--disks", *bootstrap).stdout, 60)
+
+
+def test_a_producer_whose_broker_stops_answering_does_not_blame_the_bootstrap_address(tmp_path):
+    with Cluster(tmp_path) as own:
+        own.create_topic("news")
+        with own.begin("produce", "news", "--timeout", "2s") as producer:
+            producer.stdin.write(b"a\n")
+            producer.stdin.flush()
+            until("the first line", lambda: own.run("consume", "news", "--from", "beginning", "--until-end").stdout)
+            with hanging(own.pid("coordinator-1")), hanging(own.pid("broker-1")):
+                complaint = producer.communicate(b"b\n", timeout=60)[1].decode()
+    assert "1 of 2 lines were written" in complaint and "--bootstrap" not in complaint
+    assert "newswire cluster describe" in complaint

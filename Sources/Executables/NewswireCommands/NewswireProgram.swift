@@ -11,7 +11,7 @@ public enum NewswireProgram {
     BoundProgram.becomeIfAsked()
     // With SIGPIPE ignored, writing to a closed pipe returns an error instead.
     signal(SIGPIPE, SIG_IGN)
-    return await program.runMain(explain: explanation(of:))
+    return await program.runMain { explanation(of: $0) }
   }
 
   static let program = Program(

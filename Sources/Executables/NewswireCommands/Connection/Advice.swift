@@ -2,14 +2,15 @@ internal import Configuration
 internal import NewswireClient
 
 /// Describes a failure to the user, followed by a line of advice if there is any.
-@Sendable func explanation(of error: any Error) -> String {
-  guard let error = error as? NewswireError, let advice = Advice.text(for: error) else { return "\(error)" }
+func explanation(of error: any Error, hasReachedCluster: Bool = false) -> String {
+  guard let error = error as? NewswireError, let advice = Advice.text(for: error, hasReachedCluster: hasReachedCluster)
+  else { return "\(error)" }
   return "\(error)\n\(advice)"
 }
 
 /// Advice on what to do about a failure.
 enum Advice {
-  static func text(for error: NewswireError) -> String? {
+  static func text(for error: NewswireError, hasReachedCluster: Bool) -> String? {
     switch error.reason {
     case .deadlineExceeded where error.lacksReplicas: return nil
     case .unavailable, .deadlineExceeded:
@@ -18,6 +19,9 @@ enum Advice {
       }
       if error.reason == .unavailable, error.metadata["role"] != nil {
         return "Start it, or check the network: 'newswire cluster describe' shows its address."
+      }
+      if hasReachedCluster {
+        return "See 'newswire cluster describe' for nodes that are down, or allow more time with --timeout."
       }
       return "Check --bootstrap (NEWSWIRE_BOOTSTRAP) and that the cluster is running; 'newswire dev' starts one here."
     case .unauthenticated, .permissionDenied:

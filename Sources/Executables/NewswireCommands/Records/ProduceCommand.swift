@@ -111,7 +111,8 @@ enum ProduceCommand {
         acknowledgements, topic, bytes: failure == nil ? bytes : acknowledgements.bytes, progress.elapsed, arguments)
     }
     guard let failure else { return try told.get() }
-    throw CommandError("\(extent(acknowledgements, lines: lines.count)): \(explanation(of: failure))")
+    let cause = explanation(of: failure, hasReachedCluster: acknowledgements.records > 0)
+    throw CommandError("\(extent(acknowledgements, lines: lines.count)): \(cause)")
   }
 
   /// After Ctrl-C, tells the user why the command has not ended yet.
