@@ -284,3 +284,15 @@ def test_a_node_warns_before_the_authority_of_its_clients_ends(tmp_path):
         own.restart("broker-1")
         assert is_logged_once(own, warning, "broker-1")
         assert 0 < own.metric(metric) <= 86_400
+
+
+def test_a_node_warns_of_an_address_that_its_certificate_lacks(tmp_path):
+    warning = "not valid for the advertised host"
+    with Cluster(tmp_path) as own:
+        assert not log_lines(own, warning, "broker-1")
+        file = own.data / "broker-1/broker.yaml"
+        listener = f"  - name: other\n    bind: 127.0.0.2:{own.port('broker')}\n"
+        file.write_text(file.read_text().replace("coordinators:\n", f"{listener}coordinators:\n"))
+        own.restart("broker-1")
+        assert is_logged_once(own, warning, "broker-1")
+        assert "127.0.0.2" in log_lines(own, warning, "broker-1")[0]

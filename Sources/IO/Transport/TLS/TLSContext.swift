@@ -51,6 +51,9 @@ public final class TLSContext: Sendable {
     loaded.withLock { $0.clientAuthority }.map(\.validityLeft).max()
   }
 
+  /// True if this side has a certificate that is valid for the name or address `host`.
+  public func isValid(for host: String) -> Bool { loaded.withLock { $0.ownChain.first }?.isValid(for: host) ?? false }
+
   /// Creates the TLS session of a new connection. A client must pass the name or address that the server's certificate
   /// must contain.
   func makeSession(serverName: String? = nil) throws(TLSError) -> TLSSession {

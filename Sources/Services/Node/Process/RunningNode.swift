@@ -80,6 +80,7 @@ struct RunningNode: Sendable {
     ServiceManager.ready()
     logger.info("ready", ["name": "\(name)"])
     watchCertificates()
+    if kind.role != .coordinator { checkHosts(of: advertised) }
   }
 
   /// Returns once the handlers are in place, so that no signal ends a process that has opened its files.
@@ -119,6 +120,15 @@ struct RunningNode: Sendable {
     }
     loop.execute { _ = loop.schedule(every: .seconds(86_400), look) }
     look()
+  }
+
+  /// Only warns, because a caller may expect another name, or reach a proxy that has its own certificate.
+  private func checkHosts(of listeners: [ListenerAddress]) {
+    for listener in listeners where !serverTLS.isValid(for: listener.host) {
+      environment.logger.warning(
+        "the certificate is not valid for the advertised host: set `advertised`, or issue one with --host",
+        ["listener": "\(listener.name)", "host": "\(listener.host)"])
+    }
   }
 
   /// Does the same as `SIGTERM`.
