@@ -42,9 +42,8 @@ struct ActiveMetadata: Sendable {
     let leaseEnd = [brokerLeases.nextEnd, groupCoordinatorLeases.nextEnd].compactMap { $0 }.min()
     // Waking up before that shows a pause of this process that ends together with the lease.
     let warning = leaseEnd.map { $0 + (.zero - policy.lease / 5) }.flatMap { $0 > awakeAt ? $0 : nil }
-    return [warning, leaseEnd, suspicions.nextDeadline, draft.reachability.nextDeadline, balance.nextStep].compactMap {
-      $0
-    }.min()
+    let deadlines = [warning, leaseEnd, suspicions.nextDeadline, draft.reachability.nextDeadline, balance.nextStep]
+    return deadlines.compactMap { $0 }.min()
   }
 
   mutating func begin(
