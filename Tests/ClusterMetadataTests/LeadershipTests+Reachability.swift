@@ -136,6 +136,18 @@ extension LeadershipTests {
     #expect(try cluster.partitions("later").map(\.leader) == ids(1))
   }
 
+  @Test("only replicas are placed on brokers that can be reached, if there are any")
+  func cutOffAndOnlyReplicas() throws {
+    var cluster = try Cluster(brokers: 3)
+    try cutOffFirst(in: &cluster)
+    try cluster.create("orders", partitions: 4, replicas: 1)
+    #expect(try cluster.partitions("orders").compactMap(\.leader).sorted() == ids(2, 2, 3, 3))
+    for id: Int32 in [1, 2, 3] { try cluster.report(id, cannotReach: [1, 2, 3].filter { $0 != id }) }
+    try calmDown(&cluster)
+    try cluster.create("later", partitions: 3, replicas: 1)
+    #expect(try cluster.partitions("later").compactMap(\.leader).sorted() == ids(1, 2, 3))
+  }
+
   @Test("no replicas are balanced while a broker cannot be reached")
   func cutOffNewcomer() throws {
     var cluster = try Cluster(brokers: 1)

@@ -34,7 +34,9 @@ extension Draft {
     // If there are too few, include unavailable brokers, which may just be restarting or have a full disk. They get
     // their replicas later.
     let later = away.map(counts.load).sorted { ($0.replicaCount, $0.id) < ($1.replicaCount, $1.id) }
-    let brokers = usable.map(counts.load) + later.prefix(max(0, factor - usable.count))
+    // A broker that is out of reach can follow, but an only replica has to lead.
+    let ready = factor == 1 ? preferringReached(usable) : usable
+    let brokers = ready.map(counts.load) + later.prefix(max(0, factor - usable.count))
     var placement = Placement(brokers: brokers, present: wish.present)
     return (0..<wish.partitionCount).map { _ in newPartition(placement.place(replicationFactor: factor)) }
   }

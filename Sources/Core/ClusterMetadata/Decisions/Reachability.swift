@@ -73,7 +73,16 @@ extension Draft {
 
   /// True if all brokers are active and can reach each other.
   var areAllBrokersAvailable: Bool {
-    let everywhere = image.brokers.map { ReplicaPlace(broker: $0.id, folder: nil) }
+    let everywhere = everywhere
     return image.brokers.allSatisfy { $0.availability == .active && isReached($0.id, from: everywhere) }
   }
+
+  /// The `brokers` without those that no other one can reach, unless that leaves none.
+  func preferringReached(_ brokers: [Broker]) -> [Broker] {
+    let everywhere = everywhere
+    let reached = brokers.filter { !reachability.isCutOff($0.id, from: everywhere, image.brokersByID) }
+    return reached.isEmpty ? brokers : reached
+  }
+
+  private var everywhere: [ReplicaPlace] { image.brokers.map { ReplicaPlace(broker: $0.id, folder: nil) } }
 }

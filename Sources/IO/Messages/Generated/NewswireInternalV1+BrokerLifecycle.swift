@@ -223,8 +223,8 @@ extension NewswireInternalV1 {
     ///
     /// Nil if it is not there.
     public var roomBytes: Int64? = nil
-    /// The active brokers that it has not been able to reach for as long as a lease lasts. A broker leads a partition whose
-    /// other replicas all say that of it only if none of them can.
+    /// The active brokers that it has not been able to reach for as long as a lease lasts. If all other replicas of a
+    /// partition name its leader here, one of them takes over if it can.
     public var unreachableBrokers: [NewswireInternalV1.UnreachableBroker] = []
 
     /// The message with every field at its default.
