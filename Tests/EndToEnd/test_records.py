@@ -11,6 +11,7 @@ from google.protobuf.duration_pb2 import Duration
 
 from Harness import kafka
 from Harness.records import read_answers, record
+from Harness.cluster import until
 from Harness.stubs import broker, types
 
 
@@ -442,11 +443,30 @@ def test_a_broker_describes_its_logs(cluster, topic):
     assert (log.topic, log.partition, log.leader, log.folder_id) == (topic, 0, True, folder.folder_id)
     assert (log.log_start_offset, log.log_end_offset, log.high_watermark, log.synced_offset) == (0, 5, 5, 5)
     assert log.segment_count == len(log.segments) == 1 and log.segments[0].active
-    page = cluster.broker().DescribeLogs(broker.DescribeLogsRequest(page_size=3), timeout=10)
-    assert len(page.logs) == 3 and page.next_page_token
-    rest = broker.DescribeLogsRequest(page_size=3, page_token=page.next_page_token)
-    places = [(log.topic, log.partition) for log in [*page.logs, *cluster.broker().DescribeLogs(rest, timeout=10).logs]]
-    assert places == sorted(set(places)) and len(places) == 6
+
+
+@pytest.mark.parametrize("size", [1, 5, 7, 24])
+def test_pages_have_every_log_once_and_in_order(cluster, size):
+    counts = {f"paged-{size}-b": 12, f"paged-{size}-a": 5, f"paged-{size}-a.b": 7}
+    for name, count in counts.items():
+        cluster.create_topic(name, count)
+
+    def pages(**fields):
+        request = broker.DescribeLogsRequest(page_size=size, **fields)
+        while True:
+            answer = cluster.broker().DescribeLogs(request, timeout=10)
+            yield [(log.topic, log.partition) for log in answer.logs]
+            request.page_token = answer.next_page_token
+            if not request.page_token:
+                return
+
+    places = sorted((name, partition) for name, count in counts.items() for partition in range(count))
+    named = [types.TopicPartitions(topic=name) for name in counts]
+    until("all logs exist", lambda: sum(map(len, pages(topics=named))) >= len(places))
+    assert list(pages(topics=named)) == [places[first : first + size] for first in range(0, len(places), size)]
+    everything = [place for page in pages() for place in page]
+    assert everything == sorted(set(everything))
+    assert [place for place in everything if place[0] in counts] == places
 
 
 def test_headers_come_before_there_is_anything_to_answer(cluster, topic):

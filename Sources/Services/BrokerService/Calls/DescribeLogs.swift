@@ -18,33 +18,38 @@ extension BrokerCalls {
   func describeLogs(_ request: API.DescribeLogsRequest, _ context: CallContext) async throws -> API.DescribeLogsResponse
   {
     let size = try pageSize(request.pageSize, max: Self.pageMax)
+    let start = try LogPosition.parse(request.pageToken)
     let wanted = try wantedPartitions(request.topics)
     let summed = try request.checksum.map { try RangeChecksum($0, wanted) }
     let share = try budget.admit(wanted?.count ?? metrics.replicas.value, .description, of: context)
     defer { withExtendedLifetime(share) {} }
-    let includesSegments = request.includeSegments
+    // Only the logs of this page are described: all of them would hold up the loops for every page.
+    let held = await lanes.onAll { lane, completion in
+      completion(wanted.map { Array($0).filter(lane.holds) } ?? lane.places)
+    }
+    let next = LogPosition.first(size + 1, of: held.joined(), after: start, namedBy: view.image)
+    let described = await descriptions(of: next.prefix(size).map(\.place), includesSegments: request.includeSegments)
+    var segmentsCount = 0
+    let page = next.prefix(size).prefix { log in
+      defer { segmentsCount += described[log.place]?.segments.count ?? 0 }
+      return segmentsCount <= Self.segmentsPerPageMax
+    }
+    var logs = page.compactMap { described[$0.place] }
+    if let summed, !logs.isEmpty, logs[0].error == nil { logs[0].checksum = await summed.perform(on: lanes) }
+    let token = next.count > page.count ? page.last?.position.token : nil
+    return API.DescribeLogsResponse(
+      brokerID: id.rawValue, folders: folders.descriptions(health), logs: logs, nextPageToken: token ?? "")
+  }
+
+  /// Describes the replicas at `places`, except for those that have been removed meanwhile.
+  private func descriptions(
+    of places: [TopicPartition], includesSegments: Bool
+  ) async -> [TopicPartition: API.LogDescription] {
     let lists = await lanes.onAll { lane, completion in
       completion(
-        (wanted.map(Array.init) ?? Array(lane.partitions.keys)).compactMap(lane.replica(of:)).map {
-          $0.description(includesSegments: includesSegments, scrub: lane.scrubber.run(of: $0.place))
-        }
-          + lane.failedReplicas.filter { wanted?.contains($0.place) ?? true }.map {
-            lane.description($0.place, $0.failure)
-          })
+        places.compactMap { place in lane.description(place, includesSegments: includesSegments).map { (place, $0) } })
     }
-    var logs = lists.joined().sorted { ($0.topic, $0.partition) < ($1.topic, $1.partition) }
-    if let summed, !logs.isEmpty, logs[0].error == nil { logs[0].checksum = await summed.perform(on: lanes) }
-    let start = try Self.start(request.pageToken)
-    let rest = logs.drop { log in start.map { ($0.topic, $0.partition) >= (log.topic, log.partition) } ?? false }
-    var segmentsCount = 0
-    let page = Array(
-      rest.prefix(size).prefix { log in
-        defer { segmentsCount += log.segments.count }
-        return segmentsCount <= Self.segmentsPerPageMax
-      })
-    let token = rest.count > page.count ? page.last.map { "\($0.partition) \($0.topic)" } : nil
-    return API.DescribeLogsResponse(
-      brokerID: id.rawValue, folders: folders.descriptions(health), logs: page, nextPageToken: token ?? "")
+    return Dictionary(lists.joined()) { first, _ in first }
   }
 
   private func wantedPartitions(
@@ -64,14 +69,40 @@ extension BrokerCalls {
     }
     return wanted
   }
+}
 
-  private static func start(_ token: String) throws(Refusal) -> (topic: String, partition: Int32)? {
-    guard !token.isEmpty else { return nil }
+/// Where a log comes in the pages of `DescribeLogs`, which are ordered by topic name and partition.
+private struct LogPosition {
+  let topic: String
+  let partition: Int32
+
+  var token: String { "\(partition) \(topic)" }
+
+  /// The position that a page token names; without a token, one before all logs.
+  static func parse(_ token: String) throws(Refusal) -> LogPosition {
+    guard !token.isEmpty else { return LogPosition(topic: "", partition: -1) }
     let parts = token.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, let partition = Int32(parts[0]) else {
       throw Refusal(.invalidRequest, "page_token is invalid", field: "page_token")
     }
-    return (String(parts[1]), partition)
+    return LogPosition(topic: String(parts[1]), partition: partition)
+  }
+
+  /// The first `count` of `places` after `start`, in order. Logs whose topic has just been deleted have no name.
+  static func first(
+    _ count: Int, of places: some Sequence<TopicPartition>, after start: LogPosition, namedBy image: MetadataImage
+  ) -> [(position: LogPosition, place: TopicPartition)] {
+    let topics = Dictionary(grouping: places, by: \.topic)
+      .map { (name: image.topic($0.key)?.name.description ?? "", places: $0.value) }
+      .filter { $0.name >= start.topic }
+    var found: [(position: LogPosition, place: TopicPartition)] = []
+    for (name, places) in topics.sorted(by: { $0.name < $1.name }) where found.count < count {
+      let later = name == start.topic ? places.filter { $0.partition.rawValue > start.partition } : places
+      found += later.sorted().prefix(count - found.count).map {
+        (LogPosition(topic: name, partition: $0.partition.rawValue), $0)
+      }
+    }
+    return found
   }
 }
 
@@ -119,8 +150,16 @@ extension NewswireV1.CompactionRun {
 }
 
 extension BrokerLane {
-  /// Describes a replica whose log could not be opened.
-  fileprivate func description(_ place: TopicPartition, _ failure: Refusal) -> NewswireV1.LogDescription {
+  fileprivate func holds(_ place: TopicPartition) -> Bool { replica(of: place) != nil || failures[place] != nil }
+
+  fileprivate var places: [TopicPartition] { partitions.keys + failures.keys.filter { replica(of: $0) == nil } }
+
+  /// Describes the replica, also if its log could not be opened; nil if it is not on this lane.
+  fileprivate func description(_ place: TopicPartition, includesSegments: Bool) -> NewswireV1.LogDescription? {
+    if let replica = replica(of: place) {
+      return replica.description(includesSegments: includesSegments, scrub: scrubber.run(of: place))
+    }
+    guard let failure = failures[place] else { return nil }
     var description = NewswireV1.LogDescription(
       topic: image.topic(place.topic)?.name.description ?? "", topicID: place.topic.bytes,
       partition: place.partition.rawValue)

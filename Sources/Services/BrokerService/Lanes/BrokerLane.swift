@@ -54,7 +54,7 @@ final class BrokerLane {
   /// Replicas of uncompacted topics that limit their size, or keep records for less than an hour.
   private(set) var shortLived: Set<TopicPartition> = []
   /// Replicas whose logs could not be opened, with the reason.
-  private var failures: [TopicPartition: Refusal] = [:]
+  private(set) var failures: [TopicPartition: Refusal] = [:]
   /// Callbacks for when the broker begins to stop.
   private var ending: [Int: () -> Void] = [:]
   private var nextEnding = 0
@@ -204,11 +204,6 @@ final class BrokerLane {
     }
     resized = []
     return sizes
-  }
-
-  /// The replicas whose logs could not be opened, sorted by partition.
-  var failedReplicas: [(place: TopicPartition, failure: Refusal)] {
-    failures.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
   }
 
   /// The topic with this name or id. Throws if it does not exist.
