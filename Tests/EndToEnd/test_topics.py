@@ -91,6 +91,19 @@ def test_partitions_are_added_and_never_removed(cluster, name):
     assert alter(cluster, topic=name, partitions=-1).error.reason == "INVALID_PARTITION_COUNT"
 
 
+def test_the_gauge_of_leaderships_follows_a_topics_life(cluster, name):
+    def led():
+        return cluster.metric("newswire_broker_partitions_led")
+
+    before = led()
+    cluster.create_topic(name, partitions=2)
+    assert led() == before + 2
+    alter(cluster, topic=name, partitions=5)
+    assert led() == before + 5
+    delete(cluster, {"topic": name})
+    assert led() == before
+
+
 def test_configuration_is_set_explained_and_reset(cluster, name):
     create(cluster, coordinator.NewTopic(name=name, configs={"retention.ms": "1000000"}))
     alter(cluster, topic=name, set_configs={"cleanup.policy": "compact", "retention.bytes": "5000000"})

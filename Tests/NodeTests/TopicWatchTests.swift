@@ -31,6 +31,18 @@ struct TopicWatchTests {
     #expect(answers.map(\.complete) == [false, true])
   }
 
+  @Test("only topics that have come or gone since the last answer are news")
+  mutating func changes() throws {
+    for number: UInt64 in 1...3 { try create(number, partitions: 1, on: 1) }
+    _ = watch.news(in: image, isOutOfTouch: false, isFirst: true)
+    for number: UInt64 in 4...5 { try create(number, partitions: 1, on: 1) }
+    for number: UInt64 in [2, 5] { apply(.topicDeleted(UUID128(high: 1, low: number))) }
+    let answers = watch.news(in: image, isOutOfTouch: false, isFirst: false)
+    #expect(answers.flatMap(\.topics).map(\.topic) == ["topic-4"])
+    #expect(answers.flatMap(\.deletedTopics).map(\.topic) == ["topic-2"])
+    #expect(watch.news(in: image, isOutOfTouch: false, isFirst: false).isEmpty)
+  }
+
   @Test("a replica that goes offline or comes back is news, even if its partition has not changed")
   mutating func offline() throws {
     let registration = BrokerRegistration(

@@ -19,8 +19,8 @@ public struct GroupTopic: Hashable, Sendable {
 
 /// The metadata about all topics that group decisions need. All shards of a node can share one value.
 public struct GroupTopics: Hashable, Sendable {
-  private let byName: [TopicName: GroupTopic]
-  private let partitionCounts: [TopicID: Int]
+  private var byName: [TopicName: GroupTopic]
+  private var partitionCounts: [TopicID: Int]
 
   /// Creates a set of topics.
   public init(_ topics: [TopicName: GroupTopic] = [:]) {
@@ -29,7 +29,15 @@ public struct GroupTopics: Hashable, Sendable {
   }
 
   /// The topic currently named `name`.
-  public subscript(name: TopicName) -> GroupTopic? { byName[name] }
+  public subscript(name: TopicName) -> GroupTopic? {
+    get { byName[name] }
+    set {
+      // Copies go on sharing their storage, and are then compared at once.
+      guard newValue != byName[name] else { return }
+      if let old = exchange(&byName[name], with: newValue) { partitionCounts[old.id] = nil }
+      if let newValue { partitionCounts[newValue.id] = newValue.partitionCount }
+    }
+  }
 
   /// The number of partitions of topic `id`; nil if there is no such topic.
   public func partitionCount(of id: TopicID) -> Int? { partitionCounts[id] }

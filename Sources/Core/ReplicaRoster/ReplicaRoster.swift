@@ -68,9 +68,9 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     let before = applied
     told = (image, registration)
     let hasSameBrokers = before?.brokers == image.brokers
-    for topic in image.topics(limit: .max) {
+    let changes = image.topicChanges(since: before ?? MetadataImage())
+    for topic in hasSameBrokers ? changes.changed : image.topics(limit: .max) {
       let old = before?.topic(topic.id)
-      guard old != topic || !hasSameBrokers else { continue }
       let hasSameSettings = old?.configuration == topic.configuration
       for (place, state) in image.partitions(of: topic) {
         let hasSameCandidates =
@@ -79,8 +79,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
         if state.hasReplica(on: id) { assign(place, disks) } else { discard(place) }
       }
     }
-    let isOrphan = { (place: TopicPartition) in image.partition(place) == nil }
-    for place in (entries.keys.filter(isOrphan) + unplaced.places.filter(isOrphan)).sorted() { discard(place) }
+    let doubtful = before == nil ? Array(entries.keys) + unplaced.places : changes.lostPartitions
+    for place in doubtful.filter({ image.partition($0) == nil }).sorted() { discard(place) }
     effects.append(.applied(image))
   }
 

@@ -112,9 +112,7 @@ extension Draft {
 
   /// A placement of further replicas for these partitions of one topic.
   private func placement(beside present: [PartitionState]) -> Placement {
-    Placement(
-      brokers: usableBrokers.map(counts.load), present: present,
-      racks: image.brokersByID.compactMapValues(\.registration.rack))
+    Placement(brokers: usableBrokers.map(counts.load), present: present, racks: image.racks)
   }
 
   // MARK: Draining

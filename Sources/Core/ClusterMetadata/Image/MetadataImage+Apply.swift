@@ -59,7 +59,7 @@ extension MetadataImage {
   }
 
   private mutating func deleteTopic(_ id: TopicID) {
-    guard let topic = topicsByID.removeValue(forKey: id) else { return }
+    guard let topic = topicsByID[id].take() else { return }
     topicIDs[topic.name] = nil
     partitionCount -= topic.partitions.count
     topicNames.remove(at: topicNames.partitioningIndex { $0 >= topic.name })

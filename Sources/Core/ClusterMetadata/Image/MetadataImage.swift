@@ -22,7 +22,7 @@ public struct MetadataImage: Hashable, Sendable {
   public internal(set) var activeCoordinator: CoordinatorID?
   var brokersByID: [BrokerID: Broker] = [:]
   var groupCoordinatorsByID: [GroupCoordinatorID: GroupCoordinator] = [:]
-  var topicsByID: [TopicID: Topic] = [:]
+  var topicsByID = TopicTable()
   var topicIDs: [TopicName: TopicID] = [:]
   /// The total number of partitions.
   public internal(set) var partitionCount = 0
@@ -53,6 +53,9 @@ extension MetadataImage {
 
   /// All registered brokers, ordered by ID.
   public var brokers: [Broker] { brokersByID.values.sorted { $0.id < $1.id } }
+
+  /// The rack of each broker that has one.
+  public var racks: [BrokerID: String] { brokersByID.compactMapValues(\.registration.rack) }
 
   /// The broker `id`; nil if it has never registered or has been removed.
   public func broker(_ id: BrokerID) -> Broker? { brokersByID[id] }

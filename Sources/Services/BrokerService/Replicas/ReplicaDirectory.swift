@@ -21,6 +21,8 @@ final class ReplicaDirectory: DiskInventory {
   private let logger: Logger
   private let loop: EventLoop
   private var roster: Roster
+  /// How many partitions this broker leads in the metadata last applied.
+  private var leaderships = (count: 0, image: MetadataImage())
   private var isClosed = false
   /// True if damaged replicas are going to be looked at.
   private var isRepairScheduled = false
@@ -88,7 +90,7 @@ final class ReplicaDirectory: DiskInventory {
     switch effect {
     case .resignAll: for lane in lanes.all { lane.execute { $0.resignAll() } }
     case .applied(let image):
-      metrics.partitionsLed.set(image.topics(limit: .max).reduce(0) { $0 + $1.partitions.count { $0.leader == id } })
+      countLeaderships(in: image)
       onApplied(image.endOffset)
     case .open(let assignment, let folder):
       keepers[folder]?.open(assignment.place, LogConfiguration(assignment.configuration))
@@ -117,6 +119,14 @@ final class ReplicaDirectory: DiskInventory {
     case .delete(let place, let folder, let next):
       closeLog(of: place, next: next, isKept: false) { $0.delete(place, in: folder) }
     }
+  }
+
+  private func countLeaderships(in image: MetadataImage) {
+    func count(_ topics: [Topic]) -> Int { topics.reduce(0) { $0 + $1.partitions.count { $0.leader == id } } }
+    let changes = image.topicChanges(since: leaderships.image)
+    let replaced = changes.deleted + changes.changed.compactMap { leaderships.image.topic($0.id) }
+    leaderships = (leaderships.count + count(changes.changed) - count(replaced), image)
+    metrics.partitionsLed.set(leaderships.count)
   }
 
   /// Takes a replica from its lane. A leader first finishes its writes, if `next` names its successor.

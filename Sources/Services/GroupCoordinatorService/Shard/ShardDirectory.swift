@@ -73,7 +73,8 @@ final class ShardDirectory: Sendable {
       guard image.endOffset >= state.image.endOffset else { return }
       let old = state.image
       state.image = image
-      let topics = Self.topics(of: image)
+      let changes = image.topicChanges(since: old)
+      let topics = state.topics.updated(by: changes, from: old, to: image)
       let topicsChanged = topics != state.topics
       state.topics = topics
       closeLost(image, &state)
@@ -83,7 +84,7 @@ final class ShardDirectory: Sendable {
         shard.enqueue { $0.leaderChanged(to: leader) }
       }
       if topicsChanged {
-        let deleted = old.topics(limit: old.topicCount).map(\.id).filter { image.topic($0) == nil }
+        let deleted = changes.deleted.map(\.id)
         for shard in state.shards.values { shard.enqueue { $0.change(topics, deleted: deleted) } }
       }
       openNew(image, &state)
@@ -123,18 +124,19 @@ final class ShardDirectory: Sendable {
       host.enqueue { $0.open() }
     }
   }
+}
 
-  private static func topics(of image: MetadataImage) -> GroupTopics {
-    var topics: [TopicName: GroupTopic] = [:]
-    let rackOf = Dictionary(
-      uniqueKeysWithValues: image.brokers.compactMap { broker in
-        broker.registration.rack.map { (broker.registration.id, $0) }
-      })
-    for topic in image.topics(limit: image.topicCount) where !topic.name.isInternal {
+extension GroupTopics {
+  /// The topics of `image`, given that these are those of `old`.
+  fileprivate func updated(by changes: TopicChanges, from old: MetadataImage, to image: MetadataImage) -> GroupTopics {
+    var topics = self
+    for topic in changes.deleted { topics[topic.name] = nil }
+    let rackOf = image.racks
+    for topic in rackOf == old.racks ? changes.changed : image.topics(limit: .max) where !topic.name.isInternal {
       let racks = rackOf.isEmpty ? [] : topic.partitions.map { $0.replicas.compactMap { rackOf[$0.broker] } }
       topics[topic.name] = GroupTopic(
         id: topic.id, partitionCount: topic.partitions.count, racks: racks.allSatisfy(\.isEmpty) ? [] : racks)
     }
-    return GroupTopics(topics)
+    return topics
   }
 }

@@ -5,6 +5,8 @@ internal import Model
 /// Tracks what a `WatchTopics` caller has been told, to send only changes.
 struct TopicWatch {
   private typealias API = NewswireV1
+  /// The watched topics that may have changed, those that are gone, and the references to none.
+  private typealias Survey = (wanted: [Topic], gone: [Topic], unknown: [NewswireV1.TopicReference])
   /// The maximum numbers of topics and partitions per message, to stay far below the message size limit.
   private static let topicsPerAnswer = 200
   private static let partitionsPerAnswer = 20_000
@@ -25,12 +27,11 @@ struct TopicWatch {
 
   /// The messages that update the watcher to `image`. The last one of the first update completes the initial picture.
   mutating func news(in image: MetadataImage, isOutOfTouch: Bool, isFirst: Bool) -> [NewswireV1.WatchTopicsResponse] {
-    let (wanted, unknown) = wantedTopics(in: image)
     let haveBrokersChanged = image.brokers != before.brokers
+    let (wanted, gone, unknown) =
+      request.topics.isEmpty ? surveyAll(in: image, haveBrokersChanged: haveBrokersChanged) : surveyNamed(in: image)
     let changed = wanted.filter { told[$0.id] != $0 || haveBrokersChanged && hasOtherOfflineReplicas($0, in: image) }
     before = image
-    let present = Set(wanted.map(\.id))
-    let gone = told.values.filter { !present.contains($0.id) }.sorted { $0.name < $1.name }
     let newlyUnknown = unknown.filter { !missing.contains($0) }
     missing = Set(unknown)
     for topic in gone { told[topic.id] = nil }
@@ -76,11 +77,14 @@ struct TopicWatch {
     return full + [last]
   }
 
-  private func wantedTopics(in image: MetadataImage) -> (found: [Topic], unknown: [NewswireV1.TopicReference]) {
-    guard !request.topics.isEmpty else {
-      let all = image.topics(limit: image.topicCount)
-      return (all.filter { request.includeInternal || !$0.name.isInternal }, [])
-    }
+  private func surveyAll(in image: MetadataImage, haveBrokersChanged: Bool) -> Survey {
+    func isWanted(_ topic: Topic) -> Bool { request.includeInternal || !topic.name.isInternal }
+    let changes = image.topicChanges(since: before)
+    let candidates = haveBrokersChanged ? image.topics(limit: .max) : changes.changed
+    return (candidates.filter(isWanted), changes.deleted.filter(isWanted), [])
+  }
+
+  private func surveyNamed(in image: MetadataImage) -> Survey {
     var found: [Topic] = []
     var unknown: [NewswireV1.TopicReference] = []
     var seen: Set<TopicID> = []
@@ -91,6 +95,6 @@ struct TopicWatch {
       }
       if seen.insert(topic.id).inserted { found.append(topic) }
     }
-    return (found, unknown)
+    return (found, told.values.filter { !seen.contains($0.id) }.sorted { $0.name < $1.name }, unknown)
   }
 }
