@@ -54,6 +54,11 @@ deps: ## install what the machine lacks (as root; else say how)
 build: deps $(if $(LTO),$(HOT_PATHS)) ## the release build of all programs
 	$(SWIFT_BUILD) $(RELEASE)
 
+# Programs, tests and fuzzers.
+.PHONY: build-debug
+build-debug: deps
+	NEWSWIRE_FUZZ=1 $(SWIFT_BUILD) --build-tests $(STRICT)
+
 # SwiftPM does not see that the programs depend on it, but links those that are missing.
 $(HOT_PATHS): deploy/hot-paths.txt | deps
 	@mkdir -p $(@D)
@@ -78,16 +83,20 @@ dev: build ## start a cluster and keep it up (NEWSWIRE_DATA=DIR)
 	@exec $(BIN)/newswire dev --data "$${NEWSWIRE_DATA:-.build/dev}"
 
 .PHONY: test
-test: test-swift test-simulation test-fuzz test-programs test-package test-java ## all tests
+test: test-beside-fuzzing test-timed ## all tests
+
+# Many of these wait for clocks, which leaves nearly enough processor time for the fuzzers.
+.PHONY: test-beside-fuzzing
+test-beside-fuzzing: build build-debug
+	@Tests/Fuzz/beside make --no-print-directory --assume-old=build --assume-old=build-debug \
+	  test-swift test-simulation test-untimed test-package test-java
 
 .PHONY: test-swift
-test-swift: deps
-	$(SWIFT_BUILD) --build-tests $(STRICT)
-	@Tests/swift-tests $(STRICT)
+test-swift: build-debug
+	@Tests/swift-tests
 
 .PHONY: test-simulation
-test-simulation: build
-	$(SWIFT_BUILD) --product newswire $(STRICT)
+test-simulation: build build-debug
 	@same='simulate --seed 1 --runs 2 --output json'; \
 	for bin in $(BIN) .build/debug; do $$bin/newswire $$same | grep -o '"hash": *"[0-9a-f]*"'; done | uniq | \
 	  awk 'END { if (NR != 1) { print "debug and release builds give different histories"; exit 1 } print "in debug and release:", $$0 }'
@@ -98,8 +107,9 @@ test-simulation: build
 simulate: build ## run clusters in simulation, with faults (RUNS=N, SEED=N, MINUTES=M)
 	$(BIN)/newswire simulate $(if $(RUNS),--runs $(RUNS)) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) --jobs "$$(nproc)"
 
-# Python has its tests beside the things that they test; pytest finds them by folder.
-PYTEST = "$$(Tests/python-environment)" -m pytest -p no:cacheprovider --quiet -rs
+# Python has its tests beside the things that they test; pytest finds them by folder. Their clusters write 13 GB in
+# all, which are kept only if a test fails.
+PYTEST = "$$(Tests/python-environment)" -m pytest -p no:cacheprovider -o tmp_path_retention_policy=failed --quiet -rs
 
 # These start clusters of their own and wait much of the time, so several files run at once.
 SIDE_BY_SIDE := --dist loadfile --no-loadscope-reorder \
@@ -161,8 +171,8 @@ test-deploy: build
 	$(PYTEST) Tests/Deploy
 
 .PHONY: test-fuzz
-test-fuzz: deps
-	@Tests/Fuzz/replay $(STRICT)
+test-fuzz: build-debug
+	@Tests/Fuzz/replay
 
 .PHONY: bench
 bench: build ## measure what the project promises, beside a raw TLS pipe (BENCH="--gigabytes 5 --memory-gigabytes 10")

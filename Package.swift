@@ -178,7 +178,7 @@ let tests: [Target] = [
   test("CertificatesTests", ["Model", "Certificates", "COpenSSL", "TestSupport"]),
 ]
 
-/// Built by `make fuzz` alone: it looks into modules from within and is linked with libFuzzer.
+/// Built only for tests and `make fuzz`: it looks into modules from within, which a release build does not allow.
 let fuzzing: [Target] =
   Context.environment["NEWSWIRE_FUZZ"] == nil
   ? []
