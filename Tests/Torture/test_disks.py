@@ -154,7 +154,7 @@ def test_a_folder_whose_disk_fails_is_used_no_more(cluster, calls):
     assert "broker 2" in words and "out of service" in words, words
     words = cluster.words("partitions", "describe", TOPIC)
     assert "broker 2" in words and "disk folder" in words, words
-    words = cluster.words("brokers", "--disks")
+    words = cluster.words("brokers", "list", "--disks")
     assert "Input/output error" in words, words
     done = cluster.run("partitions", "verify", TOPIC)
     assert done.returncode == 1 and "out of service" in done.stdout, done.stdout

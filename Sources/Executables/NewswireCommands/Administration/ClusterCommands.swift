@@ -31,16 +31,21 @@ enum ClusterCommands {
       .init("list all brokers", "newswire brokers"), .init("show their disks", "newswire brokers --disks"),
       .init("empty broker 3 before removing it", "newswire brokers drain 3 --wait"),
     ],
-    subcommands: [BrokerCommands.drain, BrokerCommands.remove],
-    action: inCluster { client, arguments in
-      let cluster = try await client.admin.describeCluster()
-      defer { cluster.warnIfOutdated() }
-      let nodes = cluster.nodes.filter { $0.role == .broker }
-      // Without the coordinator, brokers that are down still count as active.
-      let timeout = cluster.isOutOfTouch ? ReplicaSurvey.patience : nil
-      if arguments.contains(disks) { return try await showDisks(of: nodes, within: timeout, client, arguments) }
-      try arguments.show(table: table(nodes), json: .array(nodes.map { .object(members($0)) }))
-    })
+    subcommands: [list, BrokerCommands.drain, BrokerCommands.remove], action: listBrokers)
+
+  private static let list = Command(
+    "list", summary: "list brokers, as without a command",
+    examples: [.init("with their disks", "newswire brokers list --disks")], action: listBrokers)
+
+  private static let listBrokers = inCluster { client, arguments in
+    let cluster = try await client.admin.describeCluster()
+    defer { cluster.warnIfOutdated() }
+    let nodes = cluster.nodes.filter { $0.role == .broker }
+    // Without the coordinator, brokers that are down still count as active.
+    let timeout = cluster.isOutOfTouch ? ReplicaSurvey.patience : nil
+    if arguments.contains(disks) { return try await showDisks(of: nodes, within: timeout, client, arguments) }
+    try arguments.show(table: table(nodes), json: .array(nodes.map { .object(members($0)) }))
+  }
 
   /// Shows what the brokers that answer hold, and only then fails if a live one has not.
   private static func showDisks(
