@@ -52,7 +52,7 @@ struct LogEndQuery: Sendable {
     return findings
   }
 
-  /// Asks for a page at a time: a broker describes all that a request names, whatever fits into its answer.
+  /// Asks for a page at a time: a broker looks up all that a request names, whatever fits into its answer.
   private func ends(ofAll places: [TopicPartition], at address: ListenerAddress) async -> Answer {
     var all = Answer()
     for page in places.chunks(ofCount: Self.pageCount) {
