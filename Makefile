@@ -83,13 +83,13 @@ dev: build ## start a cluster and keep it up (NEWSWIRE_DATA=DIR)
 	@exec $(BIN)/newswire dev --data "$${NEWSWIRE_DATA:-.build/dev}"
 
 .PHONY: test
-test: test-beside-fuzzing test-timed ## all tests
+test: test-swift test-beside-fuzzing test-timed ## all tests
 
-# Many of these wait for clocks, which leaves nearly enough processor time for the fuzzers.
+# The fuzzers use the time in which these wait. They would delay every wake-up of the Swift tests, whose syncs add up.
 .PHONY: test-beside-fuzzing
 test-beside-fuzzing: build build-debug
 	@Tests/Fuzz/beside make --no-print-directory --assume-old=build --assume-old=build-debug \
-	  test-swift test-simulation test-untimed test-package test-java
+	  test-simulation test-untimed test-package test-java
 
 .PHONY: test-swift
 test-swift: build-debug
@@ -107,9 +107,8 @@ test-simulation: build build-debug
 simulate: build ## run clusters in simulation, with faults (RUNS=N, SEED=N, MINUTES=M)
 	$(BIN)/newswire simulate $(if $(RUNS),--runs $(RUNS)) $(if $(SEED),--seed $(SEED)) $(if $(MINUTES),--minutes $(MINUTES)) --jobs "$$(nproc)"
 
-# Python has its tests beside the things that they test; pytest finds them by folder. Their clusters write 13 GB in
-# all, which are kept only if a test fails.
-PYTEST = "$$(Tests/python-environment)" -m pytest -p no:cacheprovider -o tmp_path_retention_policy=failed --quiet -rs
+# Python has its tests beside the things that they test; pytest finds them by folder.
+PYTEST = "$$(Tests/python-environment)" -m pytest -p no:cacheprovider --quiet -rs
 
 # These start clusters of their own and wait much of the time, so several files run at once.
 SIDE_BY_SIDE := --dist loadfile --no-loadscope-reorder \
