@@ -83,13 +83,7 @@ dev: build ## start a cluster and keep it up (NEWSWIRE_DATA=DIR)
 	@exec $(BIN)/newswire dev --data "$${NEWSWIRE_DATA:-.build/dev}"
 
 .PHONY: test
-test: test-swift test-beside-fuzzing test-timed ## all tests
-
-# The fuzzers use the time in which these wait. They would delay every wake-up of the Swift tests, whose syncs add up.
-.PHONY: test-beside-fuzzing
-test-beside-fuzzing: build build-debug
-	@Tests/Fuzz/beside make --no-print-directory --assume-old=build --assume-old=build-debug \
-	  test-simulation test-untimed test-package test-java
+test: test-swift test-simulation test-fuzz test-programs test-package test-java ## all tests
 
 .PHONY: test-swift
 test-swift: build-debug

@@ -18,7 +18,6 @@ struct Replay {
   }
 
   /// Runs the target's own seeds and the files in `folders`, then mutations of them for `seconds` seconds.
-  /// On a busy machine, it goes on until it has had half of that in processor time.
   mutating func run(seconds: Int, folders: [String]) throws {
     let kept = open(keptInput, O_WRONLY | O_CREAT | O_CLOEXEC, 0o644)
     guard kept >= 0 else { throw Unreadable(path: keptInput) }
@@ -26,7 +25,7 @@ struct Replay {
     let inputs = try target.seeds() + folders.flatMap { try files(in: $0) }
     for input in inputs { tryOut(input, kept) }
     let end = monotonicNow() + .seconds(seconds)
-    while monotonicNow() < end || clock() < seconds * CLOCKS_PER_SEC / 2 {
+    while monotonicNow() < end {
       var input = inputs[Int.random(in: 0..<inputs.count, using: &random)]
       for _ in 0..<Int.random(in: 1...4, using: &random) { change(&input, inputs) }
       tryOut(Array(input.prefix(16 << 10)), kept)
