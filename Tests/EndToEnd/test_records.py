@@ -10,8 +10,8 @@ import pytest
 from google.protobuf.duration_pb2 import Duration
 
 from Harness import kafka
-from Harness.records import read_answers, record
 from Harness.cluster import until
+from Harness.records import read_answers, record
 from Harness.stubs import broker, types
 
 

@@ -68,8 +68,9 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     let before = applied
     told = (image, registration)
     let hasSameBrokers = before?.brokers == image.brokers
-    let changes = image.topicChanges(since: before ?? MetadataImage())
-    for topic in hasSameBrokers ? changes.changed : image.topics(limit: .max) {
+    let changes = before.map(image.topicChanges)
+    let affected = hasSameBrokers ? changes?.changed : nil
+    for topic in affected ?? image.topics(limit: .max) {
       let old = before?.topic(topic.id)
       let hasSameSettings = old?.configuration == topic.configuration
       for (place, state) in image.partitions(of: topic) {
@@ -79,8 +80,9 @@ public struct ReplicaRoster<Log: ReplicaLog> {
         if state.hasReplica(on: id) { assign(place, disks) } else { discard(place) }
       }
     }
-    let doubtful = before == nil ? Array(entries.keys) + unplaced.places : changes.lostPartitions
-    for place in doubtful.filter({ image.partition($0) == nil }).sorted() { discard(place) }
+    let isOrphan = { (place: TopicPartition) in image.partition(place) == nil }
+    let orphans = changes?.lostPartitions ?? (entries.keys.filter(isOrphan) + unplaced.places.filter(isOrphan))
+    for place in orphans.sorted() { discard(place) }
     effects.append(.applied(image))
   }
 
