@@ -168,7 +168,8 @@ def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
 
 
-@pytest.mark.parametrize(("partitions", "bytes_max"), [(1000, 260e6), (10_000, 400e6)])
+# On a crowded machine, 10,000 logs are not created within the 30 s that a request may wait.
+@pytest.mark.parametrize(("partitions", "bytes_max"), [(1000, 260e6), pytest.param(10_000, 400e6, marks=pytest.mark.timed)])
 def test_a_flood_of_keys_for_logs_that_do_not_exist_yet_is_written_in_limited_memory(tmp_path, partitions, bytes_max):
     """This is among the known limits. But with a task for each waiting write, it took 360 MB and over 800."""
     records = [types.Record(key=os.urandom(8), value=os.urandom(90)) for _ in range(9000)]
@@ -181,3 +182,31 @@ def test_a_flood_of_keys_for_logs_that_do_not_exist_yet_is_written_in_limited_me
             assert list(threads.map(lambda _: stream_alone(cluster, messages), range(30))) == [1] * 30
         pid = cluster.pid("broker-1")
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < bytes_max
+
+
+@contextlib.contextmanager
+def stalled(folder, memory, partitions, seconds):
+    """A cluster whose only broker has little memory, and whose syncs wait for a while."""
+    disk = AilingDisk(folder / "broker-1")
+    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": memory, **disk.environment}
+    with Cluster(folder, "--brokers", "1", "--no-restart", environment=environment) as cluster:
+        cluster.create_topic("written", partitions)
+        assert stream_alone(cluster, [request("written", 1, 100)]) == 1
+        disk.stall(seconds)
+        yield cluster
+
+
+def test_a_pause_outlasts_its_10_seconds_while_there_is_no_memory_for_what_would_arrive(tmp_path):
+    messages = [broker.ProduceRequest(topic="written", partition=0, batches=kafka.encode([kafka.Record(bytes(500_000))]))]
+    with stalled(tmp_path, "32MiB", partitions=1, seconds=13) as cluster, ThreadPoolExecutor(80) as threads:
+        assert list(threads.map(lambda _: stream_alone(cluster, messages), range(80))) == [1] * 80
+
+
+def test_requests_that_outgrow_the_budget_when_they_are_divided_get_no_later_one_refused(tmp_path):
+    """Each has over 200 parts, which count as 2 KiB each."""
+    divided = [broker.ProduceRequest(topic="written", records=[types.Record(key=os.urandom(4)) for _ in range(300)])]
+    with stalled(tmp_path, "16MiB", partitions=500, seconds=3) as cluster, ThreadPoolExecutor(50) as threads:
+        written = threads.map(lambda _: stream_alone(cluster, divided), range(50))
+        time.sleep(2)
+        assert stream_alone(cluster, [request("written", 10, 100_000)]) == 1
+        assert list(written) == [1] * 50

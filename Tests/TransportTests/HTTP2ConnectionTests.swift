@@ -109,6 +109,28 @@ struct HTTP2ConnectionTests {
     #expect(journal.all == ["ready", "pauses", "reads"] + (isNeeded ? [] : ["pauses"]) + ["closed: done"])
   }
 
+  @Test(
+    "while memory is short, a pause lasts three times as long, and only such a one keeps off the next",
+    arguments: [false, true])
+  func pausesForMemory(isMemoryShort: Bool) async throws {
+    let journal = try await silence(
+      after: RawFrame.preface + RawFrame.settings,
+      then: { connection, link, journal in
+        let (loop, began) = (connection.loop, connection.loop.now)
+        let pauses = ReadPauses(loop, pauseMax: .milliseconds(50)) { isMemoryShort }
+        link.onReading = { isReading in
+          guard isReading else { return }
+          #expect(loop.now - began >= .milliseconds(isMemoryShort ? 150 : 50))
+          // A stalled machine can take any pause to its very end.
+          let isLongest = loop.now - began >= .milliseconds(150)
+          #expect(connection.pauseReading(isUrgent: true) == !isLongest)
+          connection.close("done")
+        }
+        pauses.pause(connection) { true }
+      })
+    #expect(journal.all == ["ready", "closed: done"])
+  }
+
   @Test("does not take the timeouts of a pause for an attack")
   func resetsAfterPause() async throws {
     let journal = try await silence(

@@ -24,6 +24,15 @@ extension HTTP2ConnectionOwner {
   func streamEnded(_ connection: HTTP2Connection) {}
 }
 
+/// The time after a pause in which a connection is not paused again, so that its other calls get through.
+struct Respite {
+  static let none = Respite(until: Instant(.min), isFirm: false)
+
+  let until: Instant
+  /// True if it holds against urgent pauses too.
+  let isFirm: Bool
+}
+
 /// The times for detecting an unresponsive peer.
 struct KeepaliveTimes: Sendable {
   /// How long a connection may be silent before it is pinged.
@@ -79,8 +88,9 @@ final class HTTP2Connection {
   private var drainTimer: LoopTimer?
   private var progressTimer: LoopTimer?
   private var lastReceived: Instant
-  /// From when on reading may be paused; never while it is.
-  private var pausesFrom = Instant(.min)
+  /// True between `pauseReading` and `resumeReading`.
+  private(set) var isPaused = false
+  private var respite = Respite.none
 
   /// Creates a connection over an open socket. Without `tls`, it is unencrypted.
   convenience init(
@@ -141,20 +151,19 @@ final class HTTP2Connection {
     connection.close(reason)
   }
 
-  /// True between `pauseReading` and `resumeReading`.
-  var isPaused: Bool { pausesFrom == Instant(.max) }
-
   /// Reads nothing more until `resumeReading`. Returns false if it is paused already, or may not be now.
-  func pauseReading() -> Bool {
-    guard isReady, !isDraining, loop.now >= pausesFrom else { return false }
-    pausesFrom = Instant(.max)
+  func pauseReading(isUrgent: Bool = false) -> Bool {
+    guard isReady, !isDraining, !isPaused, loop.now >= respite.until || isUrgent && !respite.isFirm else {
+      return false
+    }
+    isPaused = true
     connection.stopReading()
     return true
   }
 
-  /// Ends a pause that has lasted for `pause`, and allows no other for some time.
-  func resumeReading(after pause: Duration, forAtLeast time: Duration) {
-    pausesFrom = loop.now + time
+  /// Ends a pause that has lasted for `pause`.
+  func resumeReading(after pause: Duration, with respite: Respite) {
+    (isPaused, self.respite) = (false, respite)
     session.readingResumed(after: pause)
     connection.startReading()
   }

@@ -18,6 +18,8 @@ final class MemoryBudget: Sendable {
 
   private let limit: Atomic<Int>
   private let held = Atomic<Int>(0)
+  /// Memory that raises the pressure, but takes no room.
+  private let pressing = Atomic<Int>(0)
 
   init(bytesMax: Int) { limit = Atomic(bytesMax) }
 
@@ -35,11 +37,16 @@ final class MemoryBudget: Sendable {
     held.load(ordering: .relaxed) + bytes <= limit.load(ordering: .relaxed)
   }
 
-  /// How close to the limit that is.
-  var pressure: MemoryPressure { MemoryPressure(heldBytes, of: limit.load(ordering: .relaxed)) }
+  /// How close to the limit that is, together with what only adds pressure.
+  var pressure: MemoryPressure {
+    MemoryPressure(heldBytes + pressing.load(ordering: .relaxed), of: limit.load(ordering: .relaxed))
+  }
 
   /// Adds to the bytes in use, or subtracts if negative.
   func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
+
+  /// Adds to the pressure alone, or subtracts if negative.
+  func addPressure(_ bytes: Int) { pressing.wrappingAdd(bytes, ordering: .relaxed) }
 }
 
 /// A pool of memory for large received messages.

@@ -58,8 +58,10 @@ public struct CallContext: Sendable {
   public var hasRoomToForward: Bool { MemoryPressure.received < .high }
   /// Adds to the memory that counts as used by received messages, for copies that outlive them. Subtracts if negative.
   public static func countAsReceived(_ bytes: Int) { MemoryBudget.received.add(bytes) }
-  /// Reads nothing from the caller's connection while that `isNeeded`, for at most 10 s. Call it on `loop`. Nodes
-  /// are not paused, because they act for many callers.
+  /// Likewise for memory that has a limit of its own. It slows callers down, but gets no message refused.
+  public static func countAsPressure(_ bytes: Int) { MemoryBudget.received.addPressure(bytes) }
+  /// Reads nothing from the caller's connection while that `isNeeded`, for at most 10 s, or 30 s while memory is short.
+  /// Call it on `loop`. Nodes are not paused, because they act for many callers.
   public func pauseConnection(while isNeeded: @escaping () -> Bool) {
     if let (server, connection) = facts.pausable { server.value.pause(connection, while: isNeeded) }
   }

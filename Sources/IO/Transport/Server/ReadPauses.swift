@@ -18,12 +18,13 @@ final class ReadPauses {
 
   /// The peer's own pings are not read meanwhile. It is sent some, so that it does not take the connection for dead.
   private static let pingInterval = Duration.seconds(1)
-  /// After a pause that has not helped, there is none for this long.
-  private static let restAfterFailure = Duration.seconds(5)
+  /// The `Respite` after a pause that has not helped.
+  private static let respiteLength = Duration.seconds(5)
   private static let checkInterval = Duration.milliseconds(2)
 
   private let loop: EventLoop
   private let pauseMax: Duration
+  private let isMemoryShort: () -> Bool
   /// In the order in which they are resumed.
   private var pauses: [Pause] = []
   private var turns = ConnectionTurns()
@@ -32,15 +33,20 @@ final class ReadPauses {
   private var timer: LoopTimer?
 
   /// A pause also delays the connection's other calls, so it lasts for at most `pauseMax`. The default outlasts the
-  /// stalls of a busy disk.
-  init(_ loop: EventLoop, pauseMax: Duration = .seconds(10)) {
+  /// stalls of a busy disk. While memory is short, it may last three times as long, because what the connection has
+  /// to send would be refused.
+  init(
+    _ loop: EventLoop, pauseMax: Duration = .seconds(10),
+    isMemoryShort: @escaping () -> Bool = { MemoryPressure.received == .critical }
+  ) {
     self.loop = loop
     self.pauseMax = pauseMax
+    self.isMemoryShort = isMemoryShort
   }
 
   /// Stops reading from `connection` for as long as that `isNeeded`.
   func pause(_ connection: HTTP2Connection, while isNeeded: @escaping () -> Bool) {
-    if connection.pauseReading() {
+    if connection.pauseReading(isUrgent: isMemoryShort()) {
       let pause = Pause(connection: connection, since: loop.now, reasons: [isNeeded], pingedAt: loop.now)
       // What has been let in is finished before anything else takes memory.
       pauses.insert(pause, at: connection.session.flow.hasTurn ? 0 : pauses.count)
@@ -81,11 +87,13 @@ final class ReadPauses {
     turns.beginRound(at: now)
     // A few at a time, because each has requests waiting in its socket.
     var resumableCount = pauses.count / 32 + 1
-    func mayResume(_ pause: Pause) -> Bool {
-      let requestBytes = pause.connection.session.bytesOfLargeMessage
-      if requestBytes > 0 { return turns.give(to: pause.connection, requestBytes: requestBytes, at: now) }
+    func takeResumable() -> Bool {
       resumableCount -= 1
       return resumableCount >= 0
+    }
+    func mayResume(_ pause: Pause) -> Bool {
+      let requestBytes = pause.connection.session.bytesOfLargeMessage
+      return requestBytes > 0 ? turns.give(to: pause.connection, requestBytes: requestBytes, at: now) : takeResumable()
     }
     pauses = pauses.compactMap { pause in
       guard pause.connection.isReady else { return nil }
@@ -96,10 +104,12 @@ final class ReadPauses {
         pause.pingedAt = now
         pause.connection.ping()
       }
-      let mustEnd = now - pause.since >= pauseMax || pause.connection.isDraining
-      guard mustEnd || !isNeeded && mayResume(pause) else { return pause }
-      pause.connection.resumeReading(
-        after: now - pause.since, forAtLeast: pause.hasHelped ? .zero : Self.restAfterFailure)
+      let length = now - pause.since
+      let mustEnd = length >= pauseMax * 3 || pause.connection.isDraining
+      let isOverdue = length >= pauseMax && !isMemoryShort()
+      guard mustEnd || !isNeeded && mayResume(pause) || isOverdue && takeResumable() else { return pause }
+      let respite = pause.hasHelped ? .none : Respite(until: now + Self.respiteLength, isFirm: mustEnd)
+      pause.connection.resumeReading(after: length, with: respite)
       return nil
     }
     if pauses.isEmpty, turns.isEmpty, reasonAgainstLarge == nil { timer.take()?.cancel() }
