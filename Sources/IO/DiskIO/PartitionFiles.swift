@@ -56,7 +56,7 @@ final class FileCache: Sendable {
   /// So many logs are written together however few descriptors there are.
   private static let groupMin = 8
 
-  private let state = Mutex(State())
+  private let state = ContendedMutex(State())
   private let filesMax: Int
   /// Descriptors from here on are not cached: the process needs a few for short-lived files.
   let descriptorsEnd = SystemCalls.descriptorsMax() - 16

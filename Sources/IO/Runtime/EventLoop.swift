@@ -54,7 +54,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     /// True once the thread has ended, after which nothing runs any more.
     var isOver = false
   }
-  private let inbox = Mutex(Inbox())
+  private let inbox = ContendedMutex(Inbox())
   private let thread = Atomic<UInt>(0)
   /// The clock of the thread's CPU time; 0 until the thread runs. Reading it after the thread has ended fails.
   private let clock = Atomic<clockid_t>(0)

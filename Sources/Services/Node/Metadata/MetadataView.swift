@@ -1,7 +1,6 @@
 public import ClusterMetadata
 public import Model
 public import Runtime
-internal import Synchronization
 
 /// The cluster's metadata as known to this node. It may be behind, but is never wrong.
 ///
@@ -29,7 +28,7 @@ public final class MetadataView: Sendable {
     }
   }
 
-  private let state = Mutex(State())
+  private let state = ContendedMutex(State())
 
   /// Creates an empty view, for a cluster that is not known yet.
   public init() {}
