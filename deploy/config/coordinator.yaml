@@ -73,6 +73,7 @@ limits:
   # The maximum number of connections per listener; further ones are closed immediately.
   # connections: 10000
   # The maximum size of all requests held in memory. Beyond it, large ones are refused for a while.
+  # If not set, 16MiB for each event loop, and at least 128MiB.
   # received-bytes: 128MiB
 
 shutdown:

@@ -25,6 +25,12 @@ public struct NodeEnvironment: Sendable {
   public let view: MetadataView
   /// Shuts the process down in order, with exit status 1, because it can no longer do its work.
   public let fail: @Sendable (any Error) -> Void
+
+  /// The receive budget. Each loop lets in a request before it learns that memory is short, and the last quarter must
+  /// hold them all.
+  public var receivedBytesMax: Int {
+    configuration[NodeKeys.receivedBytesMax] ?? max(128, 16 * loops.loops.count) << 20
+  }
 }
 
 /// Describes one kind of service to the process that runs it.

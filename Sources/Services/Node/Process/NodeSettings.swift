@@ -76,8 +76,9 @@ public enum NodeKeys {
 
   /// The maximum number of bytes received but not yet processed.
   public static let receivedBytesMax = ConfigurationKey(
-    "limits.received-bytes", .size((16 << 20)...(1 << 40)), default: "128MiB",
-    meaning: "The maximum size of all requests held in memory. Beyond it, large ones are refused for a while.")
+    "limits.received-bytes", .size((16 << 20)...(1 << 40)), example: "128MiB",
+    meaning: "The maximum size of all requests held in memory. Beyond it, large ones are refused for a while. "
+      + "If not set, 16MiB for each event loop, and at least 128MiB.")
 
   /// The grace period for calls when the node stops.
   public static let shutdownGrace = ConfigurationKey(

@@ -58,7 +58,7 @@ struct RunningNode: Sendable {
     var advertised: [ListenerAddress] = []
     for listener in settings {
       let server = Server(
-        group: loops, tls: serverTLS, options: Self.options(configuration, name),
+        group: loops, tls: serverTLS, options: Self.options(environment),
         router: Self.router(environment, kind, service, metadataCalls, listener.name, figures),
         report: Self.report(logger, figures))
       let bound = try await server.listen(listener.bind)
@@ -219,11 +219,11 @@ struct RunningNode: Sendable {
     return tls
   }
 
-  private static func options(_ configuration: Configuration, _ name: NodeName) -> ServerOptions {
+  private static func options(_ environment: NodeEnvironment) -> ServerOptions {
     var options = ServerOptions()
-    options.node = name.short
-    options.connectionsMax = configuration.value(NodeKeys.connectionsMax)
-    options.receivedBytesMax = configuration.value(NodeKeys.receivedBytesMax)
+    options.node = environment.name.short
+    options.connectionsMax = environment.configuration.value(NodeKeys.connectionsMax)
+    options.receivedBytesMax = environment.receivedBytesMax
     return options
   }
 
