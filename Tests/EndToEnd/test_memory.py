@@ -168,14 +168,24 @@ def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
 
 
+def test_a_broker_with_many_loops_has_room_for_a_request_on_each(tmp_path):
+    messages = [request("written", 50_000, 20)]
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment={"NEWSWIRE_LOOPS": "48"}) as cluster:
+        cluster.create_topic("written", **{"compression.type": "gzip"})
+        with ThreadPoolExecutor(100) as threads:
+            assert list(threads.map(lambda _: stream_alone(cluster, messages), range(100))) == [1] * 100
+
+
 # On a crowded machine, 10,000 logs are not created within the 30 s that a request may wait.
-@pytest.mark.parametrize(("partitions", "bytes_max"), [(1000, 260e6), pytest.param(10_000, 400e6, marks=pytest.mark.timed)])
-def test_a_flood_of_keys_for_logs_that_do_not_exist_yet_is_written_in_limited_memory(tmp_path, partitions, bytes_max):
-    """This is among the known limits. But with a task for each waiting write, it took 360 MB and over 800."""
+@pytest.mark.parametrize(
+    ("partitions", "loops", "bytes_max"), [(1000, "8", 200e6), pytest.param(10_000, "2", 250e6, marks=pytest.mark.timed)]
+)
+def test_a_flood_of_keys_for_logs_that_do_not_exist_yet_is_written_in_limited_memory(tmp_path, partitions, loops, bytes_max):
+    """The second is among the known limits. But with limits for each loop, and a task for each partition, both took 300 MB."""
     records = [types.Record(key=os.urandom(8), value=os.urandom(90)) for _ in range(9000)]
     messages = [broker.ProduceRequest(topic="written", records=records)]
     disk = AilingDisk(tmp_path / "broker-1")
-    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment=disk.environment) as cluster:
+    with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment={"NEWSWIRE_LOOPS": loops, **disk.environment}) as cluster:
         cluster.create_topic("written", partitions)
         disk.stall(2)
         with ThreadPoolExecutor(30) as threads:

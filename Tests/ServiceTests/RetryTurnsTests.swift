@@ -9,10 +9,10 @@ final class RetryTurnsTests {
   private var started: [String] = []
   private var ends: [String: () -> Void] = [:]
 
-  private func add(_ names: String..., to partition: Int32) {
-    let place = TopicPartition(topic: UUID128(high: 1, low: 1), partition: PartitionIndex(partition))
+  private func add(_ names: String..., to partition: Int32, of topic: UInt64 = 1, ledBy leader: BrokerID? = nil) {
+    let place = TopicPartition(topic: UUID128(high: 1, low: topic), partition: PartitionIndex(partition))
     for name in names {
-      turns.add(for: place) { [self] done in
+      turns.add(for: place, ledBy: leader) { [self] done in
         started.append(name)
         ends[name] = done
       }
@@ -29,12 +29,28 @@ final class RetryTurnsTests {
     #expect(started == ["a", "b", "c"])
   }
 
-  @Test("a partition that stays without a leader holds up no other")
+  @Test("a partition that stays without a leader does not hold up its neighbour")
   func others() {
     add("a", "b", "c", to: 0)
     add("x", "y", "z", to: 1)
     #expect(started == ["a", "b", "x"])
     end("x")
+    #expect(started == ["a", "b", "x", "y"])
+  }
+
+  @Test("thousands of partitions that wait for the same leader start only a few tasks, and all get their turn")
+  func manyPartitions() {
+    for partition in 0..<Int32(5000) { add("\(partition)", to: partition, ledBy: BrokerID(1)) }
+    #expect(started.count == RetryTurns.linesPerLeader)
+    while let name = ends.keys.first { end(name) }
+    #expect(Set(started).count == 5000)
+  }
+
+  @Test("writes for another leader or topic do not wait for them")
+  func otherPlights() {
+    add("a", "b", "c", to: 0, ledBy: BrokerID(1))
+    add("x", to: RetryTurns.linesPerLeader, ledBy: BrokerID(2))
+    add("y", to: 0, of: 2, ledBy: BrokerID(1))
     #expect(started == ["a", "b", "x", "y"])
   }
 

@@ -63,9 +63,8 @@ public final class BrokerNode: NodeService {
       scrub: ScrubSettings(
         quota: scrubBytes > 0 ? SharedQuota(bytesPerSecond: scrubBytes) : nil,
         interval: environment.configuration.value(BrokerKeys.scrubInterval)),
-      health: health,
-      metrics: metrics,
-      logger: environment.logger)
+      limits: ProduceLimits(receivedBytesMax: environment.receivedBytesMax, loopCount: environment.loops.loops.count),
+      health: health, metrics: metrics, logger: environment.logger)
     progress = LaneProgress(count: lanes.all.count + 1)
     sizes = LeaderPartitionSizes()
     let loop = environment.loops.loops[0]

@@ -68,8 +68,8 @@ final class BrokerLane {
   var spareEffects: [[PartitionEffect]] = []
   let produceSpares = ProduceSpares()
   var replicationSpares = ReplicationSpares()
-  private(set) lazy var heavyPlans = HeavyPlans(on: loop)
-  private(set) lazy var partBudget = PartBudget(on: loop)
+  let limits: ProduceLimits
+  private(set) lazy var heavyPlans = HeavyPlans(on: loop, countingIn: limits.unplanned)
   private(set) lazy var forwarder = Forwarder(self)
   let recordDeletions = RecordDeletions()
   private var awaited = Slots<any AwaitedProduce>()
@@ -105,11 +105,11 @@ final class BrokerLane {
 
   init(
     disk: DiskThreads, broker: BrokerID, coordinators: Channel, replication: ReplicationSettings, scrub: ScrubSettings,
-    health: DiskHealth,
-    lease: BrokerLease, metrics: BrokerMetrics, logger: Logger
+    limits: ProduceLimits, health: DiskHealth, lease: BrokerLease, metrics: BrokerMetrics, logger: Logger
   ) {
     self.broker = broker
     self.lease = lease
+    self.limits = limits
     replicationSettings = replication
     scrubSettings = scrub
     loop = disk.loop

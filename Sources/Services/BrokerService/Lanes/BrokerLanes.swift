@@ -15,14 +15,14 @@ final class BrokerLanes: Sendable {
 
   init(
     _ loops: EventLoopGroup, broker: BrokerID, coordinators: Channel, replication: ReplicationSettings,
-    scrub: ScrubSettings, health: DiskHealth, metrics: BrokerMetrics, logger: Logger
+    scrub: ScrubSettings, limits: ProduceLimits, health: DiskHealth, metrics: BrokerMetrics, logger: Logger
   ) {
     self.loops = loops.loops.map { ObjectIdentifier($0) }
     disks = loops.loops.map { DiskThreads(loop: $0) }
     all = disks.map { [lease] disk in
       let lane = BrokerLane(
-        disk: disk, broker: broker, coordinators: coordinators, replication: replication, scrub: scrub, health: health,
-        lease: lease, metrics: metrics, logger: logger)
+        disk: disk, broker: broker, coordinators: coordinators, replication: replication, scrub: scrub, limits: limits,
+        health: health, lease: lease, metrics: metrics, logger: logger)
       return LoopBound(lane, on: disk.loop)
     }
   }

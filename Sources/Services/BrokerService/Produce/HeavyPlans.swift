@@ -3,6 +3,7 @@ internal import Messages
 internal import Model
 internal import RecordBatch
 internal import Runtime
+internal import Synchronization
 internal import Transport
 
 /// Plans a lane's costly produce requests off its loop, a few at a time. Belongs to the loop.
@@ -20,43 +21,55 @@ final class HeavyPlans {
     fileprivate let bytes: Int
   }
 
+  /// The memory of the requests that wait to be planned on all of a broker's loops, or in a stream behind one that does.
+  final class Backlog: Sendable {
+    fileprivate let bytes = Atomic<Int>(0)
+    private let bytesMax: Int
+
+    /// A large request for each core is enough to do.
+    init(loopCount: Int) { bytesMax = max(8, 2 * loopCount) << 20 }
+
+    /// True if the connections that add to it are to be paused.
+    fileprivate var isFull: Bool { bytes.load(ordering: .relaxed) >= bytesMax }
+    /// Enough connections get this far with one request each. Then all large requests are paused.
+    fileprivate var isCrowded: Bool { bytes.load(ordering: .relaxed) >= bytesMax + (24 << 20) }
+  }
+
+  /// For each loop, because each has its own queues for the disks.
   private static let grownBytesMax = 128 << 20
-  /// From this backlog on, the connections that add to it are paused.
-  private static let backlogBytesMax = 8 << 20
-  /// Enough connections get this far with one request each. Then all large requests are paused.
-  private static let crowdBytesMax = 32 << 20
 
   private let loop: EventLoop
+  private let backlog: Backlog
   private let turns = Turns(atOnce: 4)
   /// Compressing all that again with gzip can take seconds, so it must leave threads for other work.
   private let slowTurns = Turns(atOnce: 1)
   /// The bytes by which unanswered requests have grown since they were received.
   var grownBytes = 0
-  /// The memory of the requests that wait to be planned: here, or in a stream behind one that is here.
-  private var backlogBytes = 0
 
-  init(on loop: EventLoop) { self.loop = loop }
+  init(on loop: EventLoop, countingIn backlog: Backlog) {
+    self.loop = loop
+    self.backlog = backlog
+  }
 
   /// Counts `request` as waiting to be planned, until it is `release`d.
   func hold(_ request: NewswireV1.ProduceRequest) -> Load {
     let copiedBytes = request.records.byteCount
     let load = Load(copiedBytes: copiedBytes, bytes: copiedBytes + request.batches.count)
     CallContext.countAsReceived(copiedBytes)
-    backlogBytes += load.bytes
+    backlog.bytes.add(load.bytes, ordering: .relaxed)
     return load
   }
 
   func release(_ load: Load) {
     CallContext.countAsReceived(-load.copiedBytes)
-    backlogBytes -= load.bytes
+    backlog.bytes.subtract(load.bytes, ordering: .relaxed)
   }
 
   /// Pauses the caller of a request that has to wait, for as long as the backlog is full.
   func slowDown(_ context: CallContext) {
-    guard backlogBytes >= Self.backlogBytesMax else { return }
-    context.pauseConnection { [self] in backlogBytes >= Self.backlogBytesMax }
-    guard backlogBytes >= Self.crowdBytesMax else { return }
-    context.pauseLargeRequests { [self] in backlogBytes >= Self.crowdBytesMax }
+    guard backlog.isFull else { return }
+    context.pauseConnection { [backlog] in backlog.isFull }
+    if backlog.isCrowded { context.pauseLargeRequests { [backlog] in backlog.isCrowded } }
   }
 
   /// Runs `work` in its turn. `completion` gets a refusal instead if the request is no longer wanted, or if it may grow

@@ -3,46 +3,61 @@ internal import Model
 internal import Runtime
 internal import Transport
 
-/// Counts the unanswered parts of a lane's requests for several partitions. Belongs to its loop.
+/// Limits the unanswered parts of large requests for several partitions, on all of a broker's loops together.
 ///
 /// Divided among thousands of partitions, a request takes ten times the memory with which it was let in. So large ones
-/// wait to be divided while there are many parts. Those of all lanes together can still exceed the receive budget, so
-/// they only slow callers down: the messages that are arriving meanwhile must find room.
-final class PartBudget {
-  /// Roughly what a part takes besides its batches.
-  private static let bytesPerPart = 2 << 10
-
-  private let loop: EventLoop
-  private var partsCount = 0
-  private var waiting = Queue<() -> Void>()
-  private var isScheduled = false
-
-  init(on loop: EventLoop) { self.loop = loop }
-
-  /// A lane always has enough parts to be busy, whoever holds the memory.
-  private var hasRoom: Bool { partsCount < (MemoryPressure.received == .critical ? 4 << 10 : 16 << 10) }
-
-  /// Calls `body` in its turn, once there is room for more parts. It must `add` those that it expects.
-  func whenRoom(_ body: @escaping () -> Void) {
-    if waiting.isEmpty, hasRoom { body() } else { waiting.append(body) }
+/// wait to be divided while there are many parts, in the order of their arrival.
+final class PartBudget: Sendable {
+  private struct Waiter {
+    let parts: Int
+    let body: LoopBound<() -> Void>
   }
 
-  /// Adds to the receive budget alone, or subtracts if negative. That is for the parts that other brokers forward, which
-  /// do not wait for room, and so could keep this broker's own clients from ever finding any.
-  static func countMemory(ofParts parts: Int) { CallContext.countAsReceived(parts * bytesPerPart) }
+  private struct State {
+    var partsCount = 0
+    var waiting = Queue<Waiter>()
+  }
 
-  /// Adds to the parts and to the pressure on the receive budget, or subtracts if negative.
-  func add(_ parts: Int) {
-    partsCount += parts
-    CallContext.countAsPressure(parts * Self.bytesPerPart)
-    guard !waiting.isEmpty, hasRoom, !isScheduled else { return }
-    // Not in the middle of another request's answer.
-    isScheduled = true
-    loop.schedule(after: .zero) { [self] in
-      isScheduled = false
-      while hasRoom, let body = waiting.popFirst() { body() }
+  /// Roughly what a part takes besides its batches.
+  static let bytesPerPart = 2 << 10
+
+  private let partsMax: Int
+  private let isMemoryShort: @Sendable () -> Bool
+  private let state = ContendedMutex(State())
+
+  /// The parts of the last request that is let through may exceed `bytesMax`.
+  init(bytesMax: Int, isMemoryShort: @escaping @Sendable () -> Bool = { MemoryPressure.received == .critical }) {
+    partsMax = bytesMax / Self.bytesPerPart
+    self.isMemoryShort = isMemoryShort
+  }
+
+  /// Takes room for `parts` in their turn, which may be now, and then calls `body`. Both run on `loop`.
+  func take(_ parts: Int, on loop: EventLoop, then body: @escaping () -> Void) {
+    let waiter = Waiter(parts: parts, body: LoopBound(body, on: loop))
+    let isTaken = state.withLock { state in
+      guard state.waiting.isEmpty, hasRoom(state) else {
+        state.waiting.append(waiter)
+        return false
+      }
+      state.partsCount += parts
+      return true
+    }
+    if isTaken { body() }
+  }
+
+  /// Gives back the room of parts that have been answered, or have turned out not to exist.
+  func release(_ parts: Int) {
+    state.withLock { state in
+      state.partsCount -= parts
+      while hasRoom(state), let next = state.waiting.popFirst() {
+        state.partsCount += next.parts
+        next.body.enqueue { $0() }
+      }
     }
   }
+
+  /// There are always enough parts to keep the disks busy, whoever holds the memory.
+  private func hasRoom(_ state: State) -> Bool { state.partsCount < (isMemoryShort() ? partsMax / 4 : partsMax) }
 }
 
 extension NewswireV1.ProduceRequest {

@@ -73,10 +73,13 @@ final class ProduceOperation {
   private var grownBytes = 0
   /// The memory of the batches built from plain records, counted against the receive budget.
   private var packedBytes = 0
-  /// The parts that the lane's budget counts: all but one of those that are expected or unanswered.
-  private var budgetedParts = 0 {
-    didSet { if budgetedParts != oldValue { lane.partBudget.add(budgetedParts - oldValue) } }
+  /// All but one of the parts that are expected or unanswered. They take no room in the receive budget, and only slow
+  /// callers down: the messages that are arriving meanwhile must find room.
+  private var countedParts = 0 {
+    didSet { if countedParts != oldValue { partsChanged(by: countedParts - oldValue) } }
   }
+  /// True if they have room in the `PartBudget`.
+  private var holdsRoomForParts = false
   /// The disks that the caller has been paused for. Thousands of parts may report the same one.
   private var pausedFor: [DiskBacklog] = []
   private var unanswered = 0
@@ -190,10 +193,22 @@ final class ProduceOperation {
 
   private func whenRoom(forParts count: Int, _ body: @escaping () -> Void) {
     guard count > 1 else { return body() }
-    lane.partBudget.whenRoom { [self] in
-      if !isAnswered { budgetedParts = count - 1 }
+    lane.limits.parts.take(count - 1, on: loop) { [self] in
+      countedParts = count - 1
+      holdsRoomForParts = true
+      if isAnswered { forgetParts() }
       body()
     }
+  }
+
+  private func partsChanged(by count: Int) {
+    CallContext.countAsPressure(count * PartBudget.bytesPerPart)
+    if holdsRoomForParts { lane.limits.parts.release(-count) }
+  }
+
+  private func forgetParts() {
+    countedParts = 0
+    holdsRoomForParts = false
   }
 
   private func planOffLoop(
@@ -327,7 +342,7 @@ final class ProduceOperation {
       CallContext.countAsReceived(packedBytes)
     }
     unanswered = writes.count
-    budgetedParts = unanswered - 1
+    countedParts = unanswered - 1
     for index in writes.indices {
       parts.append(
         API.ProducedPartition(
@@ -483,7 +498,7 @@ final class ProduceOperation {
 
   private func answered(_ index: Int) {
     unanswered -= 1
-    budgetedParts = max(0, unanswered - 1)
+    countedParts = max(0, unanswered - 1)
     if parts.count > 1 { answeredParts.insert(index) }
     if unanswered == 0, let topic { succeed(topic) }
   }
@@ -502,7 +517,8 @@ final class ProduceOperation {
     writes.removeAll(keepingCapacity: writes.count <= 1)
     if grownBytes > 0 { lane.heavyPlans.grownBytes -= grownBytes }
     if packedBytes > 0 { CallContext.countAsReceived(-packedBytes) }
-    (grownBytes, packedBytes, budgetedParts) = (0, 0, 0)
+    (grownBytes, packedBytes) = (0, 0)
+    forgetParts()
     switch result {
     case .success: calls.metrics.produceTime.observe(loop.now - arrived)
     case .failure: calls.metrics.produceRefusals.add()

@@ -37,7 +37,7 @@ final class ForwardStream: StreamHandler, DeferredWork {
       return finish(Status(Refusal(.invalidRequest, message, field: "batches_bytes"), node: calls.nodeName))
     }
     unanswered = batches.count
-    PartBudget.countMemory(ofParts: batches.count)
+    Self.countMemory(ofParts: batches.count)
     if request.batches.count >= Self.confirmedBytesMin { call.sendHeaders() }
     var write = NewswireV1.ProduceRequest(
       topicID: request.topicID, acks: request.acks, timeout: request.timeout, leaderEpoch: request.leaderEpoch)
@@ -55,7 +55,7 @@ final class ForwardStream: StreamHandler, DeferredWork {
   /// Takes the response to the write at `index`.
   func answer(_ index: Int, _ response: NewswireV1.ProduceResponse) {
     unanswered? -= 1
-    PartBudget.countMemory(ofParts: -1)
+    Self.countMemory(ofParts: -1)
     guard !isOver else { return }
     unsent.indexes.append(Int32(index))
     unsent.outcomes.append(response.partitions.first ?? NewswireV1.ProducedPartition(error: response.error))
@@ -72,6 +72,9 @@ final class ForwardStream: StreamHandler, DeferredWork {
     call.send(unsent)
     unsent = NewswireInternalV1.ForwardResponse()
   }
+
+  /// Unlike a client's parts, these wait for no `PartBudget`. So they take room in the receive budget.
+  private static func countMemory(ofParts parts: Int) { CallContext.countAsReceived(parts * PartBudget.bytesPerPart) }
 
   private func finish(_ status: Status) {
     isOver = true

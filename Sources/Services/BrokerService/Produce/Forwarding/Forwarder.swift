@@ -15,13 +15,16 @@ final class Forwarder: DeferredWork {
   }
 
   private unowned let lane: BrokerLane
-  private let retryTurns = RetryTurns()
+  private let retryTurns: RetryTurns
   /// The calls of this tick, in order.
   private var gathered: [ForwardCall] = []
   /// Those that a write can join without overtaking another.
   private var latest: [Destination: ForwardCall] = [:]
 
-  init(_ lane: BrokerLane) { self.lane = lane }
+  init(_ lane: BrokerLane) {
+    self.lane = lane
+    retryTurns = RetryTurns(runningMax: lane.limits.retriesMax)
+  }
 
   /// Calls `completion` with the outcome of each write, on the lane's loop and never before this function returns.
   /// `origin` is nil if the call may not be forwarded.
@@ -51,7 +54,10 @@ final class Forwarder: DeferredWork {
   func retry(_ write: ForwardCall.Write, after failure: (any Error)?) {
     // A leader would keep a numbered write waiting for an earlier one that is behind it in the line.
     guard !write.forwarding.isNumbered else { return startTask(for: write, after: failure) {} }
-    retryTurns.add(for: write.forwarding.place) { [self] done in startTask(for: write, after: failure, done) }
+    let place = write.forwarding.place
+    retryTurns.add(for: place, ledBy: lane.image.partition(place)?.leader) { [self] done in
+      startTask(for: write, after: failure, done)
+    }
   }
 
   private func startTask(for write: ForwardCall.Write, after failure: (any Error)?, _ done: @escaping () -> Void) {

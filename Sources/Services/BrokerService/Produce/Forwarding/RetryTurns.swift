@@ -4,40 +4,51 @@ internal import Runtime
 /// Limits the tasks that wait for partitions' leaders and retry writes. Belongs to a loop.
 ///
 /// Such a task takes 9 KB, and every request for a thousand partitions that have no leader yet would start a thousand.
-/// Beyond the limit, a partition has one at a time, so that writes wait only for others that are in the same plight.
+/// Beyond the limit, they go one at a time in each of a few lines for each topic and leader, so that writes wait only
+/// for others that are in the same plight.
 final class RetryTurns {
+  private struct LineID: Hashable {
+    let topic: TopicID
+    let leader: BrokerID?
+    let number: Int32
+  }
+
   private struct Line {
     var runningCount = 0
     var waiting = Queue<Turns.Job>()
   }
 
+  /// Enough lines for their writes to share syncs once the leader is ready.
+  static let linesPerLeader: Int32 = 64
+
   private let runningMax: Int
   private var runningCount = 0
-  private var lines: [TopicPartition: Line] = [:]
+  private var lines: [LineID: Line] = [:]
 
-  init(runningMax: Int = 2048) { self.runningMax = runningMax }
+  init(runningMax: Int) { self.runningMax = runningMax }
 
   /// Starts `job` in its turn, which may be now. It must not call `done` before it has returned.
-  func add(for place: TopicPartition, _ job: @escaping Turns.Job) {
-    lines[place, default: Line()].waiting.append(job)
-    startNext(for: place)
+  func add(for place: TopicPartition, ledBy leader: BrokerID?, _ job: @escaping Turns.Job) {
+    let id = LineID(topic: place.topic, leader: leader, number: place.partition.rawValue % Self.linesPerLeader)
+    lines[id, default: Line()].waiting.append(job)
+    startNext(in: id)
   }
 
-  private func startNext(for place: TopicPartition) {
-    while runningCount < runningMax || lines[place]?.runningCount == 0, let job = lines[place]?.waiting.popFirst() {
-      count(1, for: place)
+  private func startNext(in id: LineID) {
+    while runningCount < runningMax || lines[id]?.runningCount == 0, let job = lines[id]?.waiting.popFirst() {
+      count(1, in: id)
       job { [self] in
-        count(-1, for: place)
-        startNext(for: place)
+        count(-1, in: id)
+        startNext(in: id)
       }
     }
-    if lines[place]?.runningCount == 0 { lines[place] = nil }
+    if lines[id]?.runningCount == 0 { lines[id] = nil }
     // Gives back the room that a burst has taken.
     if lines.isEmpty { lines = [:] }
   }
 
-  private func count(_ jobs: Int, for place: TopicPartition) {
+  private func count(_ jobs: Int, in id: LineID) {
     runningCount += jobs
-    lines[place]?.runningCount += jobs
+    lines[id]?.runningCount += jobs
   }
 }
