@@ -168,6 +168,7 @@ def test_streams_that_are_faster_than_their_compression_are_slowed_down(tmp_path
         assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
 
 
+@pytest.mark.timed
 def test_a_broker_with_many_loops_has_room_for_a_request_on_each(tmp_path):
     messages = [request("written", 50_000, 20)]
     with Cluster(tmp_path, "--brokers", "1", "--no-restart", environment={"NEWSWIRE_LOOPS": "48"}) as cluster:
