@@ -92,6 +92,17 @@ struct HTTP2ConnectionTests {
     #expect(journal.all == ["ready", "closed: no answer to a ping within 30 ms"])
   }
 
+  @Test("does not expect the answer to a ping while it reads nothing")
+  func keepaliveInPause() async throws {
+    let journal = try await silence(after: RawFrame.preface + RawFrame.settings) {
+      $0.keepalive = KeepaliveTimes(idle: .milliseconds(30), timeout: .milliseconds(30))
+    } then: { connection, link, journal in
+      link.onReading = { journal.add($0 ? "reads" : "pauses") }
+      ReadPauses(connection.loop, pauseMax: .milliseconds(300)).pause(connection) { true }
+    }
+    #expect(journal.all == ["ready", "pauses", "reads", "closed: no answer to a ping within 30 ms"])
+  }
+
   @Test("a pause ends when it is not needed, or else after a while and for some time", arguments: [false, true])
   func pauses(isNeeded: Bool) async throws {
     let journal = try await silence(

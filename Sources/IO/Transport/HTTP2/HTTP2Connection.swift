@@ -157,6 +157,8 @@ final class HTTP2Connection {
       return false
     }
     isPaused = true
+    // The answer to a ping would not be read.
+    pingTimer.take()?.cancel()
     connection.stopReading()
     return true
   }
@@ -176,7 +178,7 @@ final class HTTP2Connection {
       for stream in session.openStreamObjects { stream.resetIfStuckOnRemovedFile() }
       // Half the interval is enough. Otherwise, data that arrived just after the last check would delay the ping by a
       // whole interval.
-      guard pingTimer == nil, loop.now - lastReceived >= options.keepalive.idle / 2 else { return }
+      guard pingTimer == nil, !isPaused, loop.now - lastReceived >= options.keepalive.idle / 2 else { return }
       let sent = loop.now
       ping()
       pingTimer = loop.schedule(after: options.keepalive.timeout) { [self] in pingTimedOut(sent) }
