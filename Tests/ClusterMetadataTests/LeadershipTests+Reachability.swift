@@ -5,6 +5,13 @@ import Testing
 extension LeadershipTests {
   private func state(_ cluster: Cluster) throws -> PartitionState { try #require(cluster.partitions("orders").first) }
 
+  /// The cluster once its three brokers are no longer new, and their reports count soon.
+  private func established(_ new: Cluster) throws -> Cluster {
+    var cluster = new
+    try cluster.pass(.seconds(10), alive: [1, 2, 3])
+    return cluster
+  }
+
   private func cutOffFirst(in cluster: inout Cluster) throws {
     for id: Int32 in [2, 3] { try cluster.report(id, cannotReach: [1]) }
     try calmDown(&cluster)
@@ -15,7 +22,7 @@ extension LeadershipTests {
 
   @Test("a leader that no follower reaches is replaced, stays in sync, and returns only when all reach it")
   func cutOffLeader() throws {
-    var cluster = try threeReplicas()
+    var cluster = try established(threeReplicas())
     try cluster.report(2, cannotReach: [1])
     try calmDown(&cluster)
     #expect(try state(cluster).leader == BrokerID(1))
@@ -34,7 +41,7 @@ extension LeadershipTests {
 
   @Test("a broker that is cut off in both directions deposes nobody")
   func cutOffFollower() throws {
-    var cluster = try threeReplicas()
+    var cluster = try established(threeReplicas())
     try cluster.report(3, cannotReach: [1, 2])
     for id: Int32 in [1, 2] { try cluster.report(id, cannotReach: [3]) }
     try calmDown(&cluster)
@@ -70,9 +77,22 @@ extension LeadershipTests {
     #expect(try state(cluster).leaderEpoch == .zero)
   }
 
+  @Test("nor if its first report comes just after it has become active")
+  func earlyWitness() throws {
+    var cluster = try Cluster(brokers: 2)
+    try cluster.create("orders", assignments: [[1, 2]], overrides: ["min.insync.replicas": "2"])
+    try cluster.pass(.seconds(20), alive: [1])
+    try cluster.start(broker: 2, incarnation: 2)
+    try cluster.report(2, cannotReach: [1])
+    try cluster.pass(.seconds(7), alive: [1, 2])
+    try cluster.report(1, cannotReach: [2])
+    try cluster.pass(.seconds(20), alive: [1, 2])
+    #expect(try state(cluster).leaderEpoch == .zero)
+  }
+
   @Test("a change of leader that could not be written is made again, and fails no heartbeat")
   func cutOffOnFullDisk() throws {
-    var cluster = try threeReplicas()
+    var cluster = try established(threeReplicas())
     cluster.commitsAtOnce = false
     for id: Int32 in [2, 3] { try cluster.report(id, cannotReach: [1]) }
     try calmDown(&cluster)
@@ -88,7 +108,7 @@ extension LeadershipTests {
   @Test("a follower that is down is not waited for, and what it has said does not count")
   func deadWitness() throws {
     for (reporter, leader): (Int32, Int32) in [(2, 2), (3, 1)] {
-      var cluster = try threeReplicas()
+      var cluster = try established(threeReplicas())
       try cluster.report(reporter, cannotReach: [1])
       try cluster.pass(.seconds(5), alive: [1, 2])
       #expect(try state(cluster).leader == BrokerID(leader))
@@ -97,7 +117,7 @@ extension LeadershipTests {
 
   @Test("a leader that has already dropped its followers makes way for an eligible one")
   func cutOffAndAlone() throws {
-    var cluster = try threeReplicas()
+    var cluster = try established(threeReplicas())
     try joinISR(&cluster, leader: 1, isr: [1])
     try cutOffFirst(in: &cluster)
     #expect(try state(cluster).leader == BrokerID(2))
@@ -109,7 +129,7 @@ extension LeadershipTests {
 
   @Test("brokers that are being drained take over once the leader has dropped them")
   func cutOffAmongDrained() throws {
-    var cluster = try threeReplicas()
+    var cluster = try established(threeReplicas())
     for id in ids(2, 3) { try cluster.ask(.drainBroker(id, isDraining: true, validateOnly: false)) }
     try cutOffFirst(in: &cluster)
     try joinISR(&cluster, leader: 1, isr: [1])
@@ -118,7 +138,7 @@ extension LeadershipTests {
 
   @Test("a leader that may have acknowledged records alone stays")
   func cutOffWithOwnRecords() throws {
-    var cluster = try Cluster(brokers: 3)
+    var cluster = try established(Cluster(brokers: 3))
     try cluster.create("orders", assignments: [[1, 2, 3]], overrides: ["min.insync.replicas": "1"])
     try joinISR(&cluster, leader: 1, isr: [1])
     try cutOffFirst(in: &cluster)
@@ -127,7 +147,7 @@ extension LeadershipTests {
 
   @Test("new partitions get a leader that can be reached; reports about an earlier process do not count")
   func cutOffAtCreation() throws {
-    var cluster = try Cluster(brokers: 3)
+    var cluster = try established(Cluster(brokers: 3))
     try cutOffFirst(in: &cluster)
     try cluster.create("orders", assignments: [[1, 2, 3], [1, 3, 2]])
     #expect(try cluster.partitions("orders").map(\.leader) == ids(2, 3))
@@ -138,7 +158,7 @@ extension LeadershipTests {
 
   @Test("only replicas are placed on brokers that can be reached, if there are any")
   func cutOffAndOnlyReplicas() throws {
-    var cluster = try Cluster(brokers: 3)
+    var cluster = try established(Cluster(brokers: 3))
     try cutOffFirst(in: &cluster)
     try cluster.create("orders", partitions: 4, replicas: 1)
     #expect(try cluster.partitions("orders").compactMap(\.leader).sorted() == ids(2, 2, 3, 3))

@@ -13,20 +13,25 @@ struct Reachability: Sendable {
 
   private var latest = Reports()
   private var steady = Reports()
+  /// For brokers that have become active: when the others will have had the time to tell their side.
+  private var believedFrom: [BrokerID: Instant] = [:]
   /// When the latest reports become the steady ones.
   private(set) var nextDeadline: Instant?
 
   /// Replaces the report of the heartbeat's sender.
   mutating func note(_ heartbeat: BrokerHeartbeat, at now: Instant) {
     let report = heartbeat.unreachable.isEmpty ? nil : heartbeat.unreachable
-    if exchange(&latest[heartbeat.id], with: report) != report { wait(until: now + Self.quietTime) }
+    guard exchange(&latest[heartbeat.id], with: report) != report else { return }
+    wait(until: now + Self.quietTime)
+    if report != nil, let time = believedFrom[heartbeat.id] { wait(until: time) }
   }
 
-  /// Sets aside what a broker has said that is about to become active. The others have not watched it, and take more
-  /// than a `lease` to tell their side.
+  /// Sets aside what a broker that is about to become active has said, or will say soon. The others have not watched
+  /// it, and take more than a `lease` to tell their side.
   mutating func noteReturn(of id: BrokerID, lease: Duration, at now: Instant) {
-    steady[id] = nil
-    if latest[id] != nil { wait(until: now + lease + Self.quietTime * 2) }
+    let time = now + lease + Self.quietTime * 2
+    (steady[id], believedFrom[id]) = (nil, time)
+    if latest[id] != nil { wait(until: time) }
   }
 
   private mutating func wait(until time: Instant) { nextDeadline = max(nextDeadline ?? time, time) }

@@ -70,7 +70,7 @@ final class PeerWatch: Sendable {
     }
   }
 
-  /// Why the process cannot be reached; nil if it can, even if the call is refused or takes too long.
+  /// Why the process cannot be reached; nil if it can, even if it is too busy to answer.
   private func obstacle(to peer: BrokerRegistration, on channel: Channel) async -> String? {
     do {
       let answer = try await channel.unary(
@@ -78,7 +78,8 @@ final class PeerWatch: Sendable {
         options: CallOptions(timeout: .seconds(10)))
       return answer.incarnation == peer.incarnation.bytes ? nil : "another process answers at its address"
     } catch {
-      return error.code == .unavailable ? error.message : nil
+      // The latter two come from nodes that are not brokers.
+      return [.unavailable, .unimplemented, .permissionDenied].contains(error.code) ? error.message : nil
     }
   }
 
