@@ -269,6 +269,20 @@ def test_hundreds_of_logs_that_expire_at_once_do_not_use_up_the_reserve_together
     until("deleted segments", lambda: size_of(first_segments) < before / 2)
 
 
+def test_what_is_left_of_a_reserve_that_was_lent_at_a_crash_is_reserved_again(cluster_on):
+    cluster, disk = cluster_on("broker", 16 << 20)
+    cluster.create_topic("orders")
+    produce_record(cluster, b"before")
+    cluster.kill("broker")
+    reserve, left = disk.path / "reserve", disk.path / "left"
+    reserve.unlink()
+    left.write_bytes(bytes(400_000))
+    disk.fill()
+    left.unlink()
+    cluster.revive("broker")
+    until("a part of the reserve", lambda: size_of([reserve]) >= 128 << 10, 15)
+
+
 def test_a_disk_without_room_for_a_new_log_counts_as_full(cluster_on):
     cluster, disk = cluster_on("broker", 16 << 20)
     cluster.create_topic("orders")

@@ -34,6 +34,17 @@ struct ReplacedLogTests {
     try await log.answers { log, completion in log.perform(check, completion: completion) }
   }
 
+  @Test("a full disk's reserve is lent for setting a log aside, and taken back")
+  func setAsideOnFullDisk() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let (folder, place) = (try bench.folder(), Workbench.partition(0))
+    try await bench.open(folder, 0, Self.configuration).close()
+    let fault = Fault(.full, folder.path + "/*", calls: faulty_rename)
+    try folder.quarantine(place)
+    #expect(try folder.damagedCopies() == [place] && fault.changedCount == 1 && folder.hasReserve)
+  }
+
   @Test("a batch is salvaged from the first damaged copy although its replacements were damaged before they had it")
   func damagedAgain() async throws {
     let bench = try Workbench()

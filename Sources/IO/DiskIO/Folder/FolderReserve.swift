@@ -31,9 +31,20 @@ final class FolderReserve: Sendable {
     isLent.store(true, ordering: .relaxed)
   }
 
-  /// Reserves as much as is left of the space, if it was lent. A part is enough for most manifests.
-  func reclaim() {
-    guard isLent.load(ordering: .relaxed) else { return }
+  /// Frees the space for `body` alone. The caller must not hold `writing`.
+  func lend<Outcome>(for body: () -> Outcome) -> Outcome {
+    writing.withLock(isExclusive: true) {
+      lend()
+      defer { refill() }
+      return body()
+    }
+  }
+
+  /// Takes the space back, if it was lent.
+  func reclaim() { if isLent.load(ordering: .relaxed) { refill() } }
+
+  /// Reserves as much of the space as the disk has. A part is enough for most manifests.
+  func refill() {
     isLent.store(false, ordering: .relaxed)
     change.withLock { _ in reserve(atLeast: Self.blockBytes) }
   }

@@ -250,8 +250,8 @@ public final class LogFolder: Sendable {
   /// Frees the reserve for the next write.
   public func releaseReserve() { cache.reserve.give() }
 
-  /// Restores the reserve.
-  public func restoreReserve() { cache.reserve.keep() }
+  /// Restores as much of the reserve as there is room for, once no log is borrowing it.
+  public func restoreReserve() { cache.reserve.writing.withLock(isExclusive: false, cache.reserve.refill) }
 
   /// How many calls in a row have found the same write or sync in flight; 0 if none is. Does not access the disk.
   public func checkForStuckWrite() -> Int { cache.progress.look() }
@@ -418,13 +418,11 @@ public final class LogFolder: Sendable {
 
   private func rename(_ folder: String, to name: String, syncs: Bool = true) throws(LogFailure) {
     if try SystemCalls.size(name) != nil { try SystemCalls.removeFolder(name) }
-    var result = Glibc.rename(folder, name)
-    if result != 0, errno == ENOSPC {
-      // The longer name may need another block of the directory.
-      cache.reserve.give()
-      result = Glibc.rename(folder, name)
-    }
-    guard result == 0 else { throw SystemCalls.failure("renaming", folder) }
+    func attempt() -> Int32 { Glibc.rename(folder, name) == 0 ? 0 : errno }
+    var code = attempt()
+    // The longer name may need another block of the directory.
+    if code == ENOSPC { code = cache.reserve.lend(for: attempt) }
+    guard code == 0 else { throw SystemCalls.failure("renaming", folder, code: code) }
     if syncs { try SystemCalls.syncFolder(path) }
   }
 }

@@ -60,7 +60,7 @@ final class GroupCommit {
       writer.perform(handover.operations)
     }
     sync.passAllStops(of: writers)
-    writers.first?.files.reserve.reclaim()
+    if group[0].releasesReserve { writers[0].files.reserve.refill() }
     if writers.count > 1 { for writer in writers { writer.beginReadOfLastBlock() } }
   }
 

@@ -18,8 +18,6 @@ final class FolderKeeper {
   private static let hangingChecks = 7
   /// A full folder counts as having space again when this much is free, or a twentieth of a small disk.
   private static let roomMin = 64 << 20
-  /// With this much free, taking the reserve back leaves room for whoever has just released it.
-  private static let reservingMin = 2 << 20
 
   let folder: LogFolder
   /// Called with the outcome of `open`.
@@ -167,7 +165,7 @@ final class FolderKeeper {
     if let space { health.note(folder.id, roomBytes: space.free - space.total / 10) }
     let free = space?.free ?? .max
     if folder.hasUnnotedRemovals { try folder.noteRemoved() }
-    if !folder.hasReserve, free >= reservingMin { folder.restoreReserve() }
+    if !folder.hasReserve { folder.restoreReserve() }
     guard wasFull, free >= min(roomMin, (space?.total ?? 0) / 20) else { return }
     try folder.probeRoom()
     health.hasRoom(folder.id)
