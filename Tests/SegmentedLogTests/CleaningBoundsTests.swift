@@ -181,6 +181,24 @@ struct CleaningBoundsTests {
     #expect(try #require(try copy.readRecords().first).offset > Offset(1))
   }
 
+  @Test("nor in the next pass, if the table has become full within its batch")
+  func copiedMarkInTwoPasses() throws {
+    let configuration = CompactionTests.configuration(deleteRetention: .seconds(10))
+    let (leader, copy) = (try CompactionTests.host(configuration), try CompactionTests.host(configuration))
+    let value = keyed([("a", "1")])
+    try leader.append(value)
+    try leader.append(keyed([("a", nil)] + (0..<20).map { ("k\($0)", "v") }))
+    for index in 0..<20 { try leader.append(keyed([("c", "\(index)")])) }
+    try leader.perform()
+    try leader.clean()
+    for batch in try [value] + leader.readBatches().dropFirst() { try copy.append(batch) }
+    for index in 0..<20 { try copy.append(keyed([("d", "\(index)")])) }
+    try copy.perform()
+    copy.now = Timestamp(leader.now.rawValue + 10_001)
+    #expect(try copy.clean(keyBytesMax: 320).count > 1)
+    #expect(try copy.readRecords().first?.offset == Offset(1))
+  }
+
   @Test("but its time does not begin anew where the values are gone already, as after a pass that was broken off")
   func copiedMarkAlone() throws {
     let copy = try cleanedCopy(of: hostWithOldMark())

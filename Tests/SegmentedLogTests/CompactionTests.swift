@@ -195,6 +195,22 @@ struct CompactionTests {
     #expect(try !host.readRecords().contains { $0.key == "a" })
   }
 
+  @Test("nor for each step of a replica that is still copying them")
+  func marksHeldForCopy() throws {
+    let host = try Self.host()
+    for index in 0..<10 { try host.append(keyed([("t\(index)", nil)])) }
+    for index in 0..<10 { try host.append(keyed([("c", "\(index)")])) }
+    try host.perform()
+    try host.clean()
+    host.now = Timestamp(host.now.rawValue + Self.day.milliseconds + 1)
+    let passes = try (0...10).map { copied in
+      host.now = Timestamp(host.now.rawValue + 60_000)
+      return try host.clean(tombstonesEnd: Offset(Int64(copied))).count
+    }
+    #expect(passes == [1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1])
+    #expect(try host.readRecords().allSatisfy { $0.key == "c" })
+  }
+
   @Test(
     "with a small table the log is cleaned in several passes, and the result is the same", arguments: [320, 1000, 2000])
   func severalPasses(bytes: Int) throws {

@@ -85,9 +85,9 @@ public struct SegmentedLog: Sendable {
   var checkpointRequested: LogPosition
   /// The log start in the last requested checkpoint.
   var startRequested: Offset
-  /// Set by a compaction pass that left only expired tombstones which another replica still needs: the offset it had
-  /// reached. Until it advances, another pass would change nothing.
-  var tombstonesHeldAt: Offset?
+  /// Set by a compaction pass that left only expired tombstones which another replica still needs: the offset after
+  /// the last one. No pass is made for them before that replica is there, or a long copy would cause one after the other.
+  var heldTombstonesEnd: Offset?
   /// True while the disk may hold more of the last segment than is visible: a previous process may have truncated it,
   /// and then had a failed sync.
   var mayHaveStaleTail = false

@@ -54,9 +54,9 @@ struct BatchCleaning {
   /// How much has been decompressed so far.
   private(set) var openedBytes = 0
   private(set) var deleteHorizon: Timestamp?
-  /// True if there are tombstones left, and all of them have expired but are needed by another replica.
-  var keepsOnlyForReplicas: Bool { hasLateMarks && !hasOtherMarks }
-  private var hasLateMarks = false
+  /// The offset after the last tombstone, if all that are left have expired but are needed by another replica.
+  var heldTombstonesEnd: Offset? { hasOtherMarks ? nil : lateMarksEnd }
+  private var lateMarksEnd: Offset?
   private var hasOtherMarks = false
   /// The offset after the last expired tombstone that was removed.
   private(set) var tombstonesRemovedEnd: Offset?
@@ -111,7 +111,7 @@ struct BatchCleaning {
   ) throws(RecordBatchError) -> CleanedBatch {
     let header = batch.header
     var kept = KeptRecords()
-    var hasMarks = false
+    var marksEnd: Offset?
     let known = validHorizon(of: header)
     let tombstonesMayGo = known.map { $0 < plan.plannedAt } ?? false
     var reader = RecordReader(records: records, header: header)
@@ -129,7 +129,7 @@ struct BatchCleaning {
             tombstonesRemovedEnd = max(tombstonesRemovedEnd ?? .zero, offset + 1)
             continue
           }
-          hasMarks = true
+          marksEnd = offset + 1
         }
       }
       kept.add(start..<reader.position, timestamp: Timestamp(header.baseTimestamp.rawValue &+ record.timestampDelta))
@@ -141,18 +141,20 @@ struct BatchCleaning {
     // A horizon lengthens every record's timestamp. Keep the tombstones rather than exceed the decompression limit.
     let sizeMax = kept.ranges.reduce(Int(kept.count) * Self.horizonBytesMax) { $0 + $1.count }
     let canExpire = known != nil || sizeMax <= RecordBatchView.decompressedBytesMax
-    let horizon =
-      hasMarks && canExpire && header.nextOffset <= comparedEnd ? noteMarks(known, areLate: tombstonesMayGo) : nil
+    var horizon: Timestamp?
+    if let marksEnd, canExpire, header.nextOffset <= comparedEnd {
+      horizon = noteMarks(before: marksEnd, known, areLate: tombstonesMayGo)
+    }
     if kept.count == 0 { return mustStay(header) ? .changed(try batch.emptied()) : .gone }
     guard kept.count < header.recordsCount || horizon != nil else { return .same }
     return .changed(
       try fitted(try batch.keeping(kept, of: records, deleteHorizon: horizon, compressor: codecs.compress)))
   }
 
-  /// The batch's delete horizon, unless this very pass may have removed older records of its keys. In the dirty range, it
-  /// may have been copied from a replica that did so long ago.
+  /// The batch's delete horizon, unless this very pass may have removed older records of its keys, or the last one, which
+  /// ended within the batch. In the dirty range, it may have been copied from a replica that did so long ago.
   private func validHorizon(of header: RecordBatchHeader) -> Timestamp? {
-    let isValid = header.nextOffset <= plan.dirtyStart || !hasRemovedOlder
+    let isValid = header.nextOffset <= plan.dirtyStart || header.baseOffset >= plan.dirtyStart && !hasRemovedOlder
     return header.attributes.hasDeleteHorizon && isValid ? header.baseTimestamp : nil
   }
 
@@ -176,8 +178,8 @@ struct BatchCleaning {
   /// not have it yet.
   ///
   /// Expired tombstones that remain only because of another replica are reconsidered after a short time.
-  private mutating func noteMarks(_ known: Timestamp?, areLate: Bool) -> Timestamp? {
-    if areLate { hasLateMarks = true } else { hasOtherMarks = true }
+  private mutating func noteMarks(before end: Offset, _ known: Timestamp?, areLate: Bool) -> Timestamp? {
+    if areLate { lateMarksEnd = end } else { hasOtherMarks = true }
     let rest = areLate ? Self.lateMarksRest : plan.rules.deleteRetention
     let horizon = areLate ? nil : known
     let due = horizon ?? Timestamp(plan.plannedAt.rawValue &+ rest.milliseconds)

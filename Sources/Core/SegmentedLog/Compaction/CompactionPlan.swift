@@ -127,7 +127,7 @@ extension SegmentedLog {
     let isTooOld = oldest.flatMap { oldest in
       rules.lagMax.map { now.rawValue &- oldest.rawValue >= $0.milliseconds }
     }
-    let areMarksHeld = tombstonesHeldAt != nil && tombstonesHeldAt == tombstonesEnd
+    let areMarksHeld = tombstonesEnd ?? Offset(.max) < heldTombstonesEnd ?? .zero
     let hasMarksToRemove = cleaned.deleteHorizon.map { $0 < now } ?? false && !areMarksHeld
     debt.isDue =
       isDirty && (debt.dirtyRatio >= rules.dirtyRatioMin || isTooOld == true)

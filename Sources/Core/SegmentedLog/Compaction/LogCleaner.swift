@@ -158,7 +158,7 @@ public struct LogCleaner<Storage: CompactionStorage> {
   private mutating func clean(_ work: consuming GroupCleaning<Storage>?, _ index: Int) throws(LogFailure) -> Step {
     guard index < groups.count, var cleaning else {
       pass.deleteHorizon = cleaning?.deleteHorizon
-      pass.tombstonesHeldAt = cleaning?.keepsOnlyForReplicas == true ? plan.tombstonesEnd : nil
+      pass.heldTombstonesEnd = cleaning?.heldTombstonesEnd
       return .finished(pass)
     }
     let id = SegmentID(groups[index].first?.extent.base ?? .zero, cleaning: plan.cleaning)

@@ -27,8 +27,8 @@ public struct CleanedPass: Hashable, Sendable {
   public var end: Offset
   /// The time at which all remaining tombstones may be removed; nil if there are none.
   public var deleteHorizon: Timestamp?
-  /// If all remaining tombstones have expired and are kept for another replica: the offset it had reached.
-  var tombstonesHeldAt: Offset?
+  /// If all remaining tombstones have expired and are kept for another replica: the offset after the last one.
+  var heldTombstonesEnd: Offset?
   /// The log's version when the pass was planned.
   let version: LogVersion
   /// The number of bytes read.
@@ -93,7 +93,7 @@ extension SegmentedLog {
     cleaned.cleanedEnd = pass.end
     cleaned.comparedEnd = max(cleaned.comparedEnd, pass.end)
     cleaned.deleteHorizon = pass.deleteHorizon
-    tombstonesHeldAt = pass.tombstonesHeldAt
+    heldTombstonesEnd = pass.heldTombstonesEnd
     writeCheckpoint(into: &effects)
     return true
   }
