@@ -69,7 +69,8 @@ public final class NewswireClient: Sendable {
   public var admin: Admin { Admin(cluster: cluster) }
 
   /// Closes the client and everything created from it, immediately. Close producers and group consumers first, so that
-  /// they can send what they have buffered and leave their groups.
+  /// they can send what they have buffered and leave their groups. Otherwise, records fail with `closed`, or with
+  /// `outcomeUnknown` if they may have been written.
   public func close() async {
     let isFirst = isClosed.withLock { isClosed in
       defer { isClosed = true }

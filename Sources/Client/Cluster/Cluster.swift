@@ -109,11 +109,19 @@ final class Cluster: Sendable {
     try checkOpen()
     let isKnown = try await run(link) { $0.cache.address(.broker, broker) != nil }
     if !isKnown { try await learnNodes(timeout, again: true) }
-    return try await call({ [$0.route(to: broker).channel] }, method, request, timeout: timeout) { error in
-      try await self.run(self.link) { link in
-        defer { if isForwardable, error.reason == .unavailable { link.noteUnreachable(broker) } }
-        return link.route(to: broker).explained(error)
+    // The route of the latest attempt. By its end, a detour may be over.
+    let taken = Mutex<ClusterLink.Route?>(nil)
+    @Sendable func channels(_ link: ClusterLink) -> [Channel] {
+      let route = link.route(to: broker)
+      taken.withLock { $0 = route }
+      return [route.channel]
+    }
+    return try await call(channels, method, request, timeout: timeout) { error in
+      guard let route = taken.withLock({ $0 }) else { return error }
+      if isForwardable, error.reason == .unavailable {
+        link.execute { $0.noteUnreachable(broker, through: route.relay) }
       }
+      return route.explained(error)
     }
   }
 

@@ -12,6 +12,8 @@ final class ClusterLink {
     let channel: Channel
     /// False if another node forwards the calls.
     let isDirect: Bool
+    /// The broker that forwards them, if it is a known one.
+    var relay: Int32?
 
     /// Explains a failure on this route. Calls go to a node that is not a broker only if no broker is known, so its
     /// "unsupported" means that there is none.
@@ -38,6 +40,8 @@ final class ClusterLink {
   private let tls: TLSContext?
   private var channels: [NodeAddress: Channel] = [:]
   private var detours: [NodeAddress: Instant] = [:]
+  /// The last broker through which another one could not be reached. Detours go through the one after it.
+  private var failedRelay: Int32?
   /// The direct routes looked up since the nodes last changed.
   private var directRoutes: [Int32: Route] = [:]
   /// The streams for small writes on those routes.
@@ -175,10 +179,11 @@ final class ClusterLink {
       if !isClosed { directRoutes[broker] = route }
       return route
     }
-    let others = cache.nodes(.broker).filter { $0.id != broker && $0.isActive }.map(\.address)
-    let detour = others.first { detours[$0] == nil }
-    if detour == nil, let address { return Route(channel: channel(address), isDirect: true) }
-    return Route(channel: channel(detour ?? informant), isDirect: false)
+    let others = cache.nodes(.broker).filter { $0.id != broker && $0.isActive && detours[$0.address] == nil }
+    if let relay = others.first(where: { $0.id > failedRelay ?? .min }) ?? others.first {
+      return Route(channel: channel(relay.address), isDirect: false, relay: relay.id)
+    }
+    return Route(channel: channel(address ?? informant), isDirect: address != nil)
   }
 
   /// The stream for small writes to a broker, which `channel` leads to directly; nil if it has failed.
@@ -189,8 +194,10 @@ final class ClusterLink {
     return stream
   }
 
-  /// Notes that a broker could not be reached directly.
-  func noteUnreachable(_ broker: Int32) {
+  /// Notes that a broker could not be reached, directly or through a `relay`. The latter must not prolong the detour: the
+  /// relay may be the only one that is out of reach.
+  func noteUnreachable(_ broker: Int32, through relay: Int32?) {
+    guard relay == nil else { return failedRelay = relay }
     guard let address = cache.address(.broker, broker) else { return }
     if cache.nodes(.broker).contains(where: { $0.id != broker }) { detours[address] = loop.now + Self.detour }
   }

@@ -348,7 +348,7 @@ final class ConsumeSession {
     if let error {
       link.willRetry(after: error)
       for partition in stream.starts { avoidReplicas(of: partition.partition) }
-      if error.reason == .unavailable { link.noteUnreachable(stream.leader) }
+      if error.reason == .unavailable { link.noteUnreachable(stream.leader, through: stream.route.relay) }
       if stream.starts.count == 1 { link.learn(stream.starts[0].partition, from: error) }
     }
     plan.streamEnded(stream.id, error: error, now: loop.now, using: &random)

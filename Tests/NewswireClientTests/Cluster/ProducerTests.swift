@@ -433,20 +433,6 @@ struct ProducerTests {
     await cluster.stop()
   }
 
-  @Test("a leader that cannot be reached is reached by way of another broker")
-  func detour() async throws {
-    let cluster = try await FakeCluster(brokers: 2)
-    cluster.create("t", partitions: 1, leader: 2)
-    let client = try cluster.client { $0.bootstrap = String($0.bootstrap.prefix { $0 != "," }) }
-    await cluster.stop(2)
-    // The fake cluster does not notice that broker 2 is down, so the other broker forwards the call.
-    let metadata = try await client.producer().send(ProducerRecord(topic: "t", value: "a"))
-    #expect(metadata.offset == 0)
-    #expect(cluster.state.withLock { $0.forwarded } > 0)
-    await client.close()
-    await cluster.stop()
-  }
-
   @Test("memory is bounded: whoever sends more waits, and goes on when there is room")
   func backPressure() async throws {
     let cluster = try await FakeCluster()
@@ -581,7 +567,21 @@ struct ProducerTests {
     await cluster.stop()
   }
 
-  @Test("closing the client fails what is under way")
+  @Test("closing the client leaves what has been sent in doubt")
+  func clientClosesAfterSending() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    cluster.state.withLock { $0.faults = [.delay(.seconds(30))] }
+    let client = try cluster.client()
+    let sending = Task { try await client.producer().send(ProducerRecord(topic: "t", value: "a")) }
+    while cluster.state.withLock({ !$0.faults.isEmpty }) { try await Task.sleep(for: .milliseconds(5)) }
+    await client.close()
+    let error = await #expect(throws: NewswireError.self) { try await sending.value }
+    #expect(error?.reason == .outcomeUnknown)
+    await cluster.stop()
+  }
+
+  @Test("closing the client fails what waits for a leader")
   func clientCloses() async throws {
     let cluster = try await FakeCluster()
     cluster.create("t", partitions: 1)

@@ -25,7 +25,9 @@ extension ProduceSender {
         written(turn, response.partitions.first, topicID: response.topicID)
       }
     case .failure(let error):
-      if error.reason == .unavailable { link.noteUnreachable(turn.broker) }
+      if error.reason == .unavailable {
+        link.noteUnreachable(turn.broker, through: requests[turn.number]?.detour?.relay)
+      }
       failed(turn, error)
     }
     tellInOrder(turn.slot)
@@ -204,7 +206,7 @@ extension ProduceSender {
 
   private func reportStuck() {
     for (number, request) in requests {
-      guard let (since, broker) = request.detour, loop.now - since >= ClusterLink.detourPatience,
+      guard let (since, broker, _) = request.detour, loop.now - since >= ClusterLink.detourPatience,
         scheduler.awaits(request.run.slot, number, attempt: scheduler.attempts(request.run.slot, number))
       else { continue }
       return link.noteStuck(request.partition, around: broker)
@@ -232,8 +234,10 @@ extension ProduceSender {
     // A producer that stops passes on the error of other records, whose topic may be another one.
     let isDeleted =
       error.reason == .unknownTopic && (failure == nil || link.cache.topics[partition(of: slot).topic] == nil)
-    guard !error.leavesOutcomeUnknown, error.reason != .closed, !isDeleted, scheduler.mayBeWritten(slot, number)
-    else { return error }
+    let isUnderWay = scheduler.awaits(slot, number, attempt: scheduler.attempts(slot, number))
+    guard !error.leavesOutcomeUnknown, !isDeleted, isUnderWay || scheduler.mayBeWritten(slot, number) else {
+      return error
+    }
     return unknownOutcome(slot, error)
   }
 

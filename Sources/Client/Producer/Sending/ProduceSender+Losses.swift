@@ -120,9 +120,16 @@ extension ProduceSender {
   private func ask(
     _ slot: Slot, _ end: AcknowledgedEnd, completion: @escaping @Sendable (ProduceSender, LossFinding) -> Void
   ) {
-    let channel = leader(of: slot).map { link.route(to: $0).channel } ?? link.channels(.broker)[0]
+    let leader = leader(of: slot)
+    let route = leader.map(link.route)
+    let (channel, relay) = (route?.channel ?? link.channels(.broker)[0], route?.relay)
     let me = LoopBound(self, on: loop)
-    Self.ask(channel, partition(of: slot), end) { finding in me.execute { if !$0.isStopped { completion($0, finding) } }
+    Self.ask(channel, partition(of: slot), end) { finding in
+      me.execute { sender in
+        // The partition sends nothing meanwhile that would begin a detour.
+        if let leader, !channel.isReady { sender.link.noteUnreachable(leader, through: relay) }
+        if !sender.isStopped { completion(sender, finding) }
+      }
     }
   }
 

@@ -16,7 +16,7 @@ final class ProduceSender {
     let partition: TopicPartition
     var bytes: ByteSlice
     /// Set if it was last sent through another broker, which may have tried several leaders.
-    var detour: (since: Instant, around: Int32)?
+    var detour: (since: Instant, around: Int32, relay: Int32?)?
     /// The outcome, kept until all earlier requests have been reported.
     var result: Result<RecordMetadata, NewswireError>?
 
@@ -339,7 +339,7 @@ final class ProduceSender {
       topic: request.partition.topic, partition: request.partition.partition, acks: acks,
       timeout: .init(timeout), batches: .bytes(request.bytes))
     let route = link.route(to: turn.broker)
-    request.detour = route.isDirect ? nil : (loop.now, turn.broker)
+    request.detour = route.isDirect ? nil : (loop.now, turn.broker, route.relay)
     let attempt = scheduler.attempts(turn.slot, turn.number)
     if route.isDirect, options.repeatsSafely, SharedProduceStream.suits(request.bytes),
       let stream = link.produceStream(to: turn.broker, on: route.channel)
