@@ -6,7 +6,7 @@ import statistics
 import subprocess
 import time
 
-from servers import THREE, Cluster, end, is_healthy, limit_of_three, memory_megabytes, processor_seconds, until
+from servers import THREE, Cluster, end, is_healthy, limit_of_three, memory_megabytes, processor_seconds, say, until
 
 NODES = ("coordinator-1", "broker-1", "group-coordinator-1")
 BROKER_CPU = "broker_cpu_seconds_per_gb"
@@ -153,7 +153,9 @@ def loops(cluster, settings, figures):
         for is_together, words in ((True, "on the connection's loop"), (False, "on another loop")):
             if is_together in found:
                 bound = ("<=", 1.4 if what == "produce" else 1.0)
-                figures.add(f"{what}, partition {words}: broker CPU", found[is_together][BROKER_CPU], "s/GB", bound)
+                figures.add(f"{what}, partition {words}: broker CPU, best run", found[is_together][BROKER_CPU], "s/GB", bound)
+            else:
+                say(f"no run of {what} had its partition {words}")
 
 
 # ---- small records

@@ -81,6 +81,17 @@ def test_records_with_keys_go_to_all_partitions_where_others_fill_one_batch(news
     assert len(lines) == 60 and {json.loads(line)["partition"] for line in lines} == {0, 1, 2}
 
 
+def test_each_producer_has_keys_of_its_own(newswire):
+    report(newswire, *"produce --keyed --topic many-keys --partitions 3 --producers 60 --records 60 --warm-up 0".split())
+    lines = newswire("consume", "many-keys", "--from", "beginning", "--until-end", "--format", "json")[1].splitlines()
+    assert {json.loads(line)["partition"] for line in lines} == {0, 1, 2}
+
+
+def test_measuring_reads_adds_nothing_to_a_topic_that_is_in_use(newswire):
+    report(newswire, "produce", "--topic", "in-use", "--records", 10, "--warm-up", 0)
+    assert report(newswire, "consume", "--topic", "in-use", "--records", 5000)["results"][0]["records"] == 10
+
+
 def test_small_calls_can_keep_a_rate(newswire):
     result = report(newswire, "calls", "--records", 1000, "--rate", 2000, "--under-way", 50)["results"][0]
     assert result["latency_corrected_by"] == "due time"

@@ -106,8 +106,9 @@ enum BenchCommands {
   private static let consumeTable = BenchOptions.Table(records: "1000000", writes: false)
   private static let consume = Command(
     "consume", summary: "measure reading",
-    details: "Reads --records records from the beginning of the topic; missing ones are written first, for at most "
-      + "--seconds.",
+    details:
+      "Reads --records records from the beginning of the topic. If it has never been written to, they are written "
+      + "first, for at most --seconds.",
     options: consumeTable.ofReading, examples: [.init("read many records", "newswire bench consume --records 2000000")],
     action: action(consumeTable) { client, configuration, options in
       try await options.withTopic(client) { topic in
@@ -129,23 +130,21 @@ enum BenchCommands {
     let began = monotonicNow()
     let (records, bytes) = try await read(client, topic, records: options.records, until: options.end, recorder)
     let seconds = (monotonicNow() - began).seconds
+    guard records > 0 else { throw CommandError("\(topic.name) has no records: write some, or leave out --topic") }
     return BenchResult(
       name: "consume", records: records, bytes: bytes, seconds: seconds, cost: options.costs.since(before),
       timeline: recorder.timeline)
   }
 
-  /// Writes the records that the topic is missing for a read measurement.
+  /// Writes the records for a read measurement, unless the topic is in use: its readers would get them too.
   private static func fill(
     _ client: NewswireClient, _ configuration: ClientConfiguration, _ options: BenchOptions, _ topic: BenchTopic
   ) async throws {
-    func sum(_ query: OffsetQuery) async throws -> Int64 {
-      try await client.admin.listOffsets(topic: topic.name, query).values.reduce(0) { $0 + ($1.offset ?? 0) }
-    }
-    let missing = options.records - (try await sum(.latest) - sum(.earliest))
-    guard missing > 0 else { return }
+    let ends = try await client.admin.listOffsets(topic: topic.name, .latest).values
+    guard ends.allSatisfy({ $0.offset == 0 }) else { return }
     let load = try Load(configuration, options, topic, Recorder())
     do {
-      try await load.run(missing, until: options.end)
+      try await load.run(options.records, until: options.end)
     } catch {
       await load.close()
       throw error

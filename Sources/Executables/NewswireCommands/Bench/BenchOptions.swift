@@ -192,7 +192,7 @@ struct BenchOptions: Sendable {
   var settings: [JSON.Member] {
     settingsOfCalls + [
       .init(name: "batch_bytes", value: JSON(producing.batchBytes)),
-      .init(name: "sticky_bytes", value: JSON(producing.stickyBytes)),
+      .init(name: "sticky_bytes", value: JSON(rate == nil ? producing.stickyBytes : nil)),
       .init(name: "linger_ms", value: JSON(producing.linger.seconds * 1e3)),
       .init(name: "compression", value: .string(producing.compression.rawValue)),
       .init(name: "idempotence", value: .bool(producing.isIdempotent)),
@@ -217,6 +217,7 @@ struct BenchOptions: Sendable {
       .init(name: "producers", value: JSON(producers)),
       .init(name: "clients", value: JSON(clients)),
       .init(name: "acks", value: .string(acks)), .init(name: "warm_up", value: JSON(warmUp)),
+      .init(name: "warm_memory", value: JSON(warmMemory == 0 ? nil : warmMemory)),
       .init(name: "time_limit_seconds", value: JSON(timeLimit?.seconds)),
     ]
   }

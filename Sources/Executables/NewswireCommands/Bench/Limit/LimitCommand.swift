@@ -93,7 +93,7 @@ enum LimitCommand {
       kind == .consumed
       ? ProcessCosts.Cost(client: used.receiver, brokers: used.sender)
       : ProcessCosts.Cost(client: used.sender, brokers: used.receiver)
-    let size = batch % (1 << 20) == 0 ? "\(batch >> 20) MiB" : "\(batch >> 10) KiB"
+    let size = batch % (1 << 20) == 0 ? "\(batch >> 20) MiB" : batch % 1024 == 0 ? "\(batch >> 10) KiB" : "\(batch) B"
     var result = BenchResult(
       name: "limit, \(kind == .consumed ? "consumed" : "produced, \(kind.rawValue)"), \(size)",
       records: Int64(total / batch), bytes: Int64(total), seconds: used.seconds, cost: cost,

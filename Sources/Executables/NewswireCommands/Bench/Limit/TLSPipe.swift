@@ -48,13 +48,12 @@ struct TLSPipe: Sendable {
     for loop in [receiving, sending] { loop.start() }
     defer { for loop in [receiving, sending] { loop.stop() } }
     let values = Values(count: batchBytes)
-    let began = monotonicNow()
     async let received = LoopBound((), on: receiving).run { _ in try receive(listener, to: file) }
     async let sent = LoopBound((), on: sending).run { _ in try send(values, to: port, from: file) }
     // The side with the file has the error that matters: the other one only learns that the connection broke.
     if case .read = work { _ = try await sent }
     let (receiver, sender) = try await (received, sent)
-    return Cost(seconds: (monotonicNow() - began).seconds, sender: sender, receiver: receiver)
+    return Cost(seconds: sender.seconds, sender: sender.processor, receiver: receiver)
   }
 
   // MARK: The two ends; each answers with its thread's processor time
@@ -87,7 +86,9 @@ struct TLSPipe: Sendable {
     return threadTime() - began
   }
 
-  private func send(_ values: Values, to port: UInt16, from file: Int32) throws -> Double {
+  /// Also answers with the time from the end of the handshake until the receiver is done.
+  private func send(_ values: Values, to port: UInt16, from file: Int32) throws -> (processor: Double, seconds: Double)
+  {
     var address = loopback(port)
     let socket = newswire_tcp_socket(&address, 0)
     defer { close(socket) }
@@ -103,14 +104,14 @@ struct TLSPipe: Sendable {
     let batch = UnsafeMutableRawBufferPointer.allocate(byteCount: batchBytes, alignment: 4096)
     defer { batch.deallocate() }
     batch.copyBytes(from: values[0])
-    let began = threadTime()
+    let (began, clock) = (threadTime(), monotonicNow())
     switch work {
     case .answer(let rate): try exchange(UnsafeRawBufferPointer(batch), over: session, rate: rate)
     case .append: try stream(batch, from: nil, over: session)
     case .read: try stream(batch, from: file, over: session)
     }
     try session.awaitAnswer()
-    return threadTime() - began
+    return (threadTime() - began, (monotonicNow() - clock).seconds)
   }
 
   private func stream(_ batch: UnsafeMutableRawBufferPointer, from source: Int32?, over session: TLSPipeSession) throws

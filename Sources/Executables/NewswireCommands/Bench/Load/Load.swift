@@ -179,7 +179,8 @@ private final class ProducerAtWork: Sendable {
   }
 
   private func withKey<Result>(_ number: Int64, _ body: (UnsafeRawBufferPointer?) throws -> Result) rethrows -> Result {
-    try isKeyed ? withUnsafeBytes(of: number.bigEndian, body) : body(nil)
+    // Each producer has keys of its own, or they would all write to the same partition at the same time.
+    try isKeyed ? withUnsafeBytes(of: (Int64(self.number) << 40 + number).bigEndian, body) : body(nil)
   }
 
   // MARK: Records that are due at a time
