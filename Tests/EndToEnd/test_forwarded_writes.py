@@ -1,5 +1,6 @@
 """Writes for many partitions share a call to their leader, and each still has an outcome of its own."""
 
+import contextlib
 import itertools
 import os
 import signal
@@ -15,7 +16,7 @@ from google.rpc import error_details_pb2, status_pb2
 from EndToEnd.replicating import FakeBroker, channel, module, node_identity
 from Harness import kafka, stubs
 from Harness.admin import active, command, partitions
-from Harness.cluster import Cluster, hanging, until
+from Harness.cluster import Cluster, hanging, resident_bytes, until
 from Harness.stubs import broker, types
 from Torture.ailing import AilingDisk
 
@@ -234,16 +235,39 @@ def test_forwarded_writes_count_towards_the_budget_although_a_node_sends_them(tm
     assert {error and stubs.reason(error) for error in errors} == {None, "RESOURCE_EXHAUSTED"}
 
 
-def test_a_write_that_waits_for_a_leader_does_not_keep_its_broker_from_stopping(tmp_path):
-    with Cluster(tmp_path, "--brokers", "2", "--no-restart") as cluster:
+@contextlib.contextmanager
+def waiting_for_leaders(folder, count):
+    """Yields a cluster whose topic has `count` partitions and no leader, and a call that has a write for most of them."""
+    with Cluster(folder, "--brokers", "2", "--no-restart") as cluster:
         until("two brokers", lambda: len(active(cluster)) == 2)
-        cluster.create_topic("t", on=[2])
+        cluster.create_topic("t", count, on=[2])
         os.kill(cluster.pid("broker-2"), signal.SIGKILL)
         until("no leader", lambda: not partitions(cluster, "t")[0].HasField("leader_id"))
-        call = cluster.broker(1).Produce.future(keyed("t"), timeout=60)
+        call = cluster.broker(1).Produce.future(keyed("t", count * 5), timeout=60)
         until("its arrival", lambda: cluster.metric("newswire_broker_produce_requests_total") > 0)
+        yield cluster, call
+
+
+def test_a_write_that_waits_for_a_leader_does_not_keep_its_broker_from_stopping(tmp_path):
+    with waiting_for_leaders(tmp_path, 1) as (cluster, call):
         os.kill(cluster.pid("broker-1"), signal.SIGTERM)
         assert stubs.reason(call.exception(timeout=12)) == "LEADER_NOT_AVAILABLE"
+
+
+def test_a_write_that_may_not_be_forwarded_is_refused_while_others_wait_in_line(tmp_path):
+    with waiting_for_leaders(tmp_path, 3000) as (cluster, _):
+        time.sleep(1)
+        call = cluster.broker(1).Produce.future(keyed("t", 1), timeout=10, metadata=[("newswire-forward", "never")])
+        assert stubs.reason(call.exception()) == "LEADER_NOT_AVAILABLE"
+
+
+def test_writes_that_expire_in_line_give_their_memory_back(tmp_path):
+    request = broker.ProduceRequest(topic="t", partition=0, records=[types.Record(value=bytes(10**6))], timeout={"nanos": 10**7})
+    with waiting_for_leaders(tmp_path, 3000) as (cluster, _):
+        for _ in range(12):
+            calls = [cluster.broker(1).Produce.future(request, timeout=60) for _ in range(25)]
+            assert all(call.exception() for call in calls)
+        assert resident_bytes(cluster.pid("broker-1")) < 200e6
 
 
 def test_a_stream_with_keys_is_written_once_and_in_order_while_leaders_move_hang_and_die(tmp_path):

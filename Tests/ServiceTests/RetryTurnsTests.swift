@@ -9,10 +9,13 @@ final class RetryTurnsTests {
   private var started: [String] = []
   private var ends: [String: () -> Void] = [:]
 
-  private func add(_ names: String..., to partition: Int32, of topic: UInt64 = 1, ledBy leader: BrokerID? = nil) {
+  private func add(
+    _ names: String..., to partition: Int32, of topic: UInt64 = 1, ledBy leader: BrokerID? = nil,
+    until deadline: Instant = Instant(.max)
+  ) {
     let place = TopicPartition(topic: UUID128(high: 1, low: topic), partition: PartitionIndex(partition))
     for name in names {
-      turns.add(for: place, ledBy: leader) { [self] done in
+      turns.add(for: place, ledBy: leader, until: deadline) { [self] done in
         started.append(name)
         ends[name] = done
       }
@@ -27,6 +30,19 @@ final class RetryTurnsTests {
     #expect(started == ["a", "b"])
     end("b")
     #expect(started == ["a", "b", "c"])
+  }
+
+  @Test("a write whose deadline has passed leaves its line, and takes nobody's turn")
+  func expiry() {
+    add("a", "b", "c", to: 0)
+    add("late", to: 0, until: Instant(5))
+    turns.startExpired(at: Instant(4))
+    #expect(started == ["a", "b"])
+    turns.startExpired(at: Instant(5))
+    end("late")
+    #expect(started == ["a", "b", "late"])
+    for name in ["a", "b", "c"] { end(name) }
+    #expect(started == ["a", "b", "late", "c"])
   }
 
   @Test("a partition that stays without a leader does not hold up its neighbour")

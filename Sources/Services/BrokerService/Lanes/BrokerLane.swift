@@ -273,6 +273,7 @@ final class BrokerLane {
   private func expire() {
     let now = loop.now
     for operation in awaited.all where operation.deadline <= now { operation.expire() }
+    forwarder.expire(at: now)
     guard awaited.isEmpty else { return }
     awaited = Slots()
     deadlineTimer?.cancel()

@@ -37,6 +37,7 @@ final class HeavyPlans {
 
   /// For each loop, because each has its own queues for the disks.
   private static let grownBytesMax = 128 << 20
+  static let givenUp = Refusal(.deadlineExceeded, "the request was given up before it had been checked")
 
   private let loop: EventLoop
   private let backlog: Backlog
@@ -80,11 +81,12 @@ final class HeavyPlans {
   ) {
     (codec == .gzip ? slowTurns : turns).add { [self] done in
       func finish(_ plan: Plan) {
-        completion(plan)
+        // A caller that has given up may have sent its next write, which this one must not follow.
+        completion(isWanted() ? plan : .failure(Self.givenUp))
         done()
       }
       if !isWanted() {
-        finish(.failure(Refusal(.deadlineExceeded, "the request was given up before it was checked")))
+        finish(.failure(Self.givenUp))
       } else if codec != nil, grownBytes > Self.grownBytesMax {
         let reason = "\(grownBytes) bytes of decompressed records are waiting to be written"
         finish(.failure(Refusal(.resourceExhausted, reason)))

@@ -106,6 +106,8 @@ public struct CallRouting: Sendable {
       else { throw problem }
       if view.isOver { throw Refusal(.shuttingDown, "this node is stopping") }
       try await Task.sleep(for: Self.retryAfter)
+      // After a stall, the caller may have given up and sent its next write.
+      guard monotonicNow() < deadline else { throw problem }
     }
   }
 

@@ -33,7 +33,9 @@ final class Forwarder: DeferredWork {
     completion: @escaping ([ProduceForwarding.Outcome]) -> Void
   ) {
     let write = ForwardCall.Write(forwarding: forwarding, completion: completion)
-    guard let origin, let leader = lane.image.partition(forwarding.place)?.leader, leader != forwarding.calls.id else {
+    // It waits for no leader, so it need not wait for its turn.
+    guard let origin else { return startTask(for: write, after: nil) {} }
+    guard let leader = lane.image.partition(forwarding.place)?.leader, leader != forwarding.calls.id else {
       return retry(write, after: nil)
     }
     let destination = Destination(leader: leader, topic: forwarding.place.topic)
@@ -54,11 +56,14 @@ final class Forwarder: DeferredWork {
   func retry(_ write: ForwardCall.Write, after failure: (any Error)?) {
     // A leader would keep a numbered write waiting for an earlier one that is behind it in the line.
     guard !write.forwarding.isNumbered else { return startTask(for: write, after: failure) {} }
-    let place = write.forwarding.place
-    retryTurns.add(for: place, ledBy: lane.image.partition(place)?.leader) { [self] done in
+    let (place, deadline) = (write.forwarding.place, write.forwarding.deadline)
+    retryTurns.add(for: place, ledBy: lane.image.partition(place)?.leader, until: deadline) { [self] done in
       startTask(for: write, after: failure, done)
     }
   }
+
+  /// Ends the writes whose deadline has passed while they were waiting for their turn.
+  func expire(at now: Instant) { retryTurns.startExpired(at: now) }
 
   private func startTask(for write: ForwardCall.Write, after failure: (any Error)?, _ done: @escaping () -> Void) {
     let callbacks = LoopBound((write.completion, done), on: lane.loop)

@@ -15,7 +15,7 @@ final class RetryTurns {
 
   private struct Line {
     var runningCount = 0
-    var waiting = Queue<Turns.Job>()
+    var waiting = Queue<(deadline: Instant, job: Turns.Job)>()
   }
 
   /// Enough lines for their writes to share syncs once the leader is ready.
@@ -28,14 +28,26 @@ final class RetryTurns {
   init(runningMax: Int) { self.runningMax = runningMax }
 
   /// Starts `job` in its turn, which may be now. It must not call `done` before it has returned.
-  func add(for place: TopicPartition, ledBy leader: BrokerID?, _ job: @escaping Turns.Job) {
+  func add(for place: TopicPartition, ledBy leader: BrokerID?, until deadline: Instant, _ job: @escaping Turns.Job) {
     let id = LineID(topic: place.topic, leader: leader, number: place.partition.rawValue % Self.linesPerLeader)
-    lines[id, default: Line()].waiting.append(job)
+    lines[id, default: Line()].waiting.append((deadline, job))
     startNext(in: id)
   }
 
+  /// Starts the jobs whose deadlines have passed, which end at once. No budget counts the records that they hold.
+  func startExpired(at now: Instant) {
+    var expired: [Turns.Job] = []
+    for id in Array(lines.keys) {
+      lines[id]?.waiting.removeAll { waiter in
+        if waiter.deadline <= now { expired.append(waiter.job) }
+        return waiter.deadline <= now
+      }
+    }
+    for job in expired { job {} }
+  }
+
   private func startNext(in id: LineID) {
-    while runningCount < runningMax || lines[id]?.runningCount == 0, let job = lines[id]?.waiting.popFirst() {
+    while runningCount < runningMax || lines[id]?.runningCount == 0, let job = lines[id]?.waiting.popFirst()?.job {
       count(1, in: id)
       job { [self] in
         count(-1, in: id)
