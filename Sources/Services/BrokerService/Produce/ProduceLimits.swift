@@ -6,7 +6,8 @@ struct ProduceLimits: Sendable {
   let retriesMax: Int
 
   init(receivedBytesMax: Int, loopCount: Int) {
-    parts = PartBudget(bytesMax: receivedBytesMax / 4)
+    // A single topic gets two thirds of that, which is a quarter.
+    parts = PartBudget(bytesMax: receivedBytesMax / 8 * 3)
     unplanned = HeavyPlans.Backlog(loopCount: loopCount)
     retriesMax = 2048 / loopCount
   }

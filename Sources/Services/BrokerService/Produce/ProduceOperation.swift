@@ -78,8 +78,8 @@ final class ProduceOperation {
   private var countedParts = 0 {
     didSet { if countedParts != oldValue { partsChanged(by: countedParts - oldValue) } }
   }
-  /// True if they have room in the `PartBudget`.
-  private var holdsRoomForParts = false
+  /// The topic under which they have room in the `PartBudget`; nil if they have none.
+  private var budgetedTopic: TopicID?
   /// The disks that the caller has been paused for. Thousands of parts may report the same one.
   private var pausedFor: [DiskBacklog] = []
   private var unanswered = 0
@@ -149,7 +149,7 @@ final class ProduceOperation {
       patience = wanted
       deadline = arrived + patience
       waitingNumber = lane.await(self)
-      try plan(request, topic)
+      try planWhenRoom(request, topic)
       // It keeps its memory for as long as followers or another leader take, or until it has been planned.
       if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none || writes.isEmpty, let context {
         if writes.isEmpty { lane.heavyPlans.slowDown(context) }
@@ -157,6 +157,27 @@ final class ProduceOperation {
       }
     } catch {
       finish(.failure(error))
+    }
+  }
+
+  private func planWhenRoom(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
+    let (parts, id) = (request.partsMax(in: topic) - 1, topic.topic.id)
+    guard parts > 0 else { return try plan(request, topic) }
+    if lane.limits.parts.takeAtOnce(parts, of: id) {
+      countParts(parts, of: id)
+      return try plan(request, topic)
+    }
+    let load = lane.heavyPlans.hold(request)
+    lane.limits.parts.take(parts, of: id, on: loop) { [self] in
+      lane.heavyPlans.release(load)
+      countParts(parts, of: id)
+      do throws(Refusal) {
+        guard isAwaited else { throw HeavyPlans.givenUp }
+        try plan(request, topic)
+      } catch {
+        forgetParts()
+        finish(.failure(error))
+      }
     }
   }
 
@@ -185,37 +206,30 @@ final class ProduceOperation {
         guard allowance.isUsedUp else { throw error }
       }
     }
-    let load = lane.heavyPlans.hold(request)
-    whenRoom(forParts: request.partsMax(in: topic)) { [self, keyless] in
-      planOffLoop(request, load, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
-    }
+    planOffLoop(request, topic, at: now, keyless: keyless, isRepacking: effort == .repacking)
   }
 
-  private func whenRoom(forParts count: Int, _ body: @escaping () -> Void) {
-    guard count > 1 else { return body() }
-    lane.limits.parts.take(count - 1, on: loop) { [self] in
-      countedParts = count - 1
-      holdsRoomForParts = true
-      if isAnswered { forgetParts() }
-      body()
-    }
+  /// Counts parts for which room has just been taken.
+  private func countParts(_ parts: Int, of topic: TopicID) {
+    countedParts = parts
+    budgetedTopic = topic
   }
 
   private func partsChanged(by count: Int) {
     CallContext.countAsPressure(count * PartBudget.bytesPerPart)
-    if holdsRoomForParts { lane.limits.parts.release(-count) }
+    if let budgetedTopic { lane.limits.parts.release(-count, of: budgetedTopic) }
   }
 
   private func forgetParts() {
     countedParts = 0
-    holdsRoomForParts = false
+    budgetedTopic = nil
   }
 
   private func planOffLoop(
-    _ request: NewswireV1.ProduceRequest, _ load: HeavyPlans.Load, _ topic: ResolvedTopic, at now: Timestamp,
-    keyless: PartitionIndex, isRepacking: Bool
+    _ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic, at now: Timestamp, keyless: PartitionIndex,
+    isRepacking: Bool
   ) {
-    let receivedBytes = request.batches.count
+    let (load, receivedBytes) = (lane.heavyPlans.hold(request), request.batches.count)
     lane.heavyPlans.add(repacksTo: isRepacking ? topic.configuration.codec : nil, isWanted: { self.isAwaited }) {
       Result { () throws(Refusal) -> [PartitionWrite] in
         var writes: [PartitionWrite] = []
@@ -458,7 +472,7 @@ final class ProduceOperation {
   private func watchCaller() -> Latch? {
     switch caller {
     case .call(let call):
-      let latch = Latch()
+      let latch = Latch(isSet: call.isCancelled)
       call.onCancel = { _ in latch.set() }
       return latch
     case .stream(let stream, _), .unordered(let stream, _): return stream.ended
