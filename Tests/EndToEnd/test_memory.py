@@ -221,3 +221,39 @@ def test_requests_that_outgrow_the_budget_when_they_are_divided_get_no_later_one
         time.sleep(2)
         assert stream_alone(cluster, [request("written", 10, 100_000)]) == 1
         assert list(written) == [1] * 50
+
+
+def test_small_requests_for_many_partitions_of_a_leader_that_hangs_are_limited_and_leave_room_for_other_topics(tmp_path):
+    """Each takes 10 KB on the wire, and over 1 MB once it is divided."""
+    records = [types.Record(key=os.urandom(4)) for _ in range(1000)]
+    stuck = broker.ProduceRequest(topic="stuck", records=records, acks=broker.ACKS_NONE)
+    with crowd(tmp_path, 2) as (cluster, (flooding, other)):
+        cluster.create_topic("stuck", 1000, on=[2])
+        cluster.create_topic("healthy", 6, on=[1])
+        with hanging(cluster.pid("broker-2")):
+            calls = [flooding.ProduceStream(iter([stuck] * 500), timeout=120) for _ in range(4)]
+            time.sleep(3)
+            for count in 1, 2:
+                assert is_written(other.Produce(broker.ProduceRequest(topic="healthy", records=records * count), timeout=15))
+            pid = cluster.pid("broker-1")
+            assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
+            for call in calls:
+                call.cancel()
+
+
+@pytest.mark.parametrize("form", [types.RECORDS_FORM_BATCHES, types.RECORDS_FORM_STRUCTURED], ids=["batches", "plain"])
+def test_readers_of_small_answers_that_stall_at_another_broker_leave_room_for_writes(tmp_path, form):
+    place = broker.ConsumePartition(topic="read", beginning=True)
+    wanted = broker.ConsumeRequest(partitions=[place], until_end=True, form=form, max_bytes=10_000)
+    with crowd(tmp_path, 1) as (cluster, (writer,)):
+        cluster.create_topic("read", on=[2])
+        cluster.create_topic("written", on=[1])
+        for _ in range(200):
+            assert is_written(cluster.broker(2).Produce(request("read", 1, 9000), timeout=60))
+        # Small windows, so that the answers stay in the broker.
+        with cluster.connect(("grpc.http2.bdp_probe", 0)) as channel:
+            readers = [type(writer)(channel).Consume(wanted, timeout=120) for _ in range(300)]
+            time.sleep(10)
+            until("less memory", lambda: resident_bytes(cluster.pid("broker-1")) < 150e6, 30)
+            assert is_written(writer.Produce(request("written", 20, 100_000), timeout=20))
+            assert [answer.next_offset for answer in readers[0]] == list(range(1, 201))

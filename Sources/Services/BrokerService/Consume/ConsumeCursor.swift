@@ -44,6 +44,7 @@ final class ConsumeCursor {
   /// Since when there has been no replica to read from.
   private var lostSince: Instant?
   private var hasAnswered = false
+  private var hasRelayed = false
   private var isClosed = false
   /// Cancels a queued timestamp lookup.
   private var givenUp: Latch?
@@ -95,8 +96,11 @@ final class ConsumeCursor {
   /// Reads from another broker while the metadata says so. A paused or cut-off broker would just stay silent.
   private func openElsewhere(_ channel: Channel, _ choice: Choice) {
     guard let relay = owner?.relay(over: channel, readOptions) else { return }
+    // A slow caller would never get anything if all answers were dropped before each of its turns.
+    let needsFirstAnswer = exchange(&hasRelayed, with: true) || start.needsEnd
     let remote = RemoteSource(
-      place, at: start, after: history, bytesMax: readOptions.bytesMax, relay: relay,
+      place, at: start, after: history, bytesMax: readOptions.bytesMax, needsFirstAnswer: needsFirstAnswer,
+      relay: relay,
       wake: { [weak self] in self?.wake() })
     source = remote
     watch(choice) { [weak self, weak remote] in

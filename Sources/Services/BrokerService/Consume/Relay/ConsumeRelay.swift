@@ -9,13 +9,13 @@ internal import Transport
 /// A `Consume` call to another broker, for the partitions that are opened within one turn of the loop.
 ///
 /// Answers waiting for callers use up memory that everything received by this broker shares. So each caller may hold
-/// little. If a caller stops reading, the call is cancelled, and later repeated from there.
+/// little. If a caller stops reading, the call is cancelled and its answers are dropped. It is later repeated from there.
 final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   /// With this many bytes waiting for the caller, the other broker is paused. Also the size of one answer.
   private static let bytesMax = 256 << 10
-  /// Answers up to this size are passed on even while memory is short.
+  /// Answers up to this size are passed on even while memory is short, as copies that leave it to requests.
   private static let smallBytesMax = 64 << 10
-  /// How long the caller may take nothing while the other broker is paused.
+  /// How long the caller may take nothing while answers wait for it.
   private static let patience = Duration.seconds(5)
 
   private let channel: Channel
@@ -23,9 +23,13 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   private let context: CallContext
   private var sources: [TopicPartition: RemoteSource] = [:]
   private var stream: ClientStreamCall<NewswireV1.ConsumeRequest, RawMessage>?
-  private var bytes = 0
-  /// Runs while the other broker is paused.
-  private var pause: LoopTimer?
+  /// The size of the answers that wait.
+  private var bytes = 0 { didSet { context.reserve(bytes - oldValue) } }
+  /// The sources that may have answers waiting, including those that have left.
+  private var holders: [TopicPartition: RemoteSource] = [:]
+  private var isPaused = false
+  /// Runs while answers wait.
+  private var stall: LoopTimer?
   private(set) var takesMore = true
 
   init(_ channel: Channel, _ readOptions: ReadOptions, _ context: CallContext) {
@@ -57,8 +61,6 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   func remove(_ source: RemoteSource) {
     sources[source.place] = nil
     guard sources.isEmpty else { return }
-    pause?.cancel()
-    pause = nil
     let stream = stream.take()
     stream?.cancel()
   }
@@ -67,9 +69,11 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
 
   func passedOn(_ answer: RelayedAnswer) {
     bytes -= Self.roughSize(of: answer)
-    guard let pause = pause.take() else { return }
-    pause.cancel()
-    if bytes < Self.bytesMax / 2 { stream?.resumeReceiving() } else { watchCaller() }
+    stall.take()?.cancel()
+    if bytes > 0 { watchCaller() } else if !holders.isEmpty { holders = [:] }
+    guard isPaused, bytes < Self.bytesMax / 2 else { return }
+    isPaused = false
+    stream?.resumeReceiving()
   }
 
   /// The approximate size in memory.
@@ -78,7 +82,13 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
   }
 
   private func watchCaller() {
-    pause = context.loop.schedule(after: Self.patience) { [weak self] in self?.giveUp() }
+    guard stall == nil else { return }
+    stall = context.loop.schedule(after: Self.patience) { [weak self] in
+      guard let self else { return }
+      stall = nil
+      giveUp()
+      for source in holders.values { source.dropAnswers() }
+    }
   }
 
   /// Cancels the call, unless a partition has no offset to resume at yet: its end would have moved.
@@ -110,15 +120,20 @@ final class ConsumeRelay: ReadRelay, ClientStreamHandler {
       if answer.error == nil { giveUp() }
       return
     }
-    if answer.batches.count > Self.smallBytesMax, !context.hasRoomToForward {
+    var answer = answer
+    if let batches = answer.batches.slice, !batches.isEmpty, !context.hasRoomToForward {
       let message = "too many records from other brokers wait here for slow readers: read from the leader"
-      if giveUp(Refusal(.resourceExhausted, message)) { return }
+      if batches.count > Self.smallBytesMax, giveUp(Refusal(.resourceExhausted, message)) { return }
+      answer.batches = .bytes(batches.withUnsafeBytes(ByteSlice.init(copying:)))
     }
     bytes += Self.roughSize(of: (answer, records))
     source.take(answer, records)
-    guard let stream, pause == nil, bytes >= Self.bytesMax else { return }
-    stream.pauseReceiving()
+    guard !source.answers.isEmpty else { return }
+    holders[source.place] = source
     watchCaller()
+    guard !isPaused, bytes >= Self.bytesMax else { return }
+    isPaused = true
+    stream?.pauseReceiving()
   }
 
   func onClosed(_ status: Status) {

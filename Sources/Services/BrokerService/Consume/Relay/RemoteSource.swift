@@ -18,15 +18,18 @@ final class RemoteSource: ConsumeSource {
   private(set) var isAwaited = false
   /// False once no more answers are taken from the relay.
   private(set) var isOpen = true
+  /// True while the first answer must not be dropped. Without it, the caller may have no offset to go on at.
+  private var needsFirstAnswer: Bool
   private var failure: Refusal?
   private let wake: () -> Void
 
   init(
-    _ place: TopicPartition, at start: ConsumeStart, after history: ReadHistory, bytesMax: Int, relay: any ReadRelay,
-    wake: @escaping () -> Void
+    _ place: TopicPartition, at start: ConsumeStart, after history: ReadHistory, bytesMax: Int, needsFirstAnswer: Bool,
+    relay: any ReadRelay, wake: @escaping () -> Void
   ) {
     self.place = place
     position = start
+    self.needsFirstAnswer = needsFirstAnswer
     self.history = history
     self.bytesMax = bytesMax
     self.relay = relay
@@ -40,6 +43,7 @@ final class RemoteSource: ConsumeSource {
   func next(bytesMax: Int, _ completion: @escaping (ReadStep) -> Void) {
     if !answers.isEmpty {
       let answer = answers.removeFirst()
+      needsFirstAnswer = false
       relay.passedOn(answer)
       return completion(.answer(answer.response, packed: answer.records))
     }
@@ -72,6 +76,11 @@ final class RemoteSource: ConsumeSource {
     self.failure = failure
     relay.remove(self)
     wakeUp()
+  }
+
+  /// Frees the answers that the next source can bring again, if this one has left the relay.
+  func dropAnswers() {
+    while !isOpen, answers.count > (needsFirstAnswer ? 1 : 0) { relay.passedOn(answers.removeLast()) }
   }
 
   private func wakeUp() {
