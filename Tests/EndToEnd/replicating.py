@@ -66,11 +66,12 @@ def delivery(asked, place, batches, **fields):
     return replication.ReplicateResponse(**told)
 
 
-class FakeBroker(replication_grpc.ReplicationServicer):
+class FakeBroker(replication_grpc.ReplicationServicer, lifecycle_grpc.NodeProcessServicer):
     """A registered broker that stays alive and leads within its `with` block."""
 
     def __init__(self, cluster, number):
         self.number = number
+        self.incarnation = os.urandom(16)
         self.identity = node_identity(cluster, "broker", number)
         self.channel = channel(cluster, self.identity, "coordinator")
         self.coordinator = lifecycle_grpc.BrokerLifecycleStub(self.channel)
@@ -82,6 +83,7 @@ class FakeBroker(replication_grpc.ReplicationServicer):
         self.over = threading.Event()
         self.server = grpc.server(futures.ThreadPoolExecutor(16))
         replication_grpc.add_ReplicationServicer_to_server(self, self.server)
+        lifecycle_grpc.add_NodeProcessServicer_to_server(self, self.server)
         credentials = grpc.ssl_server_credentials(
             [(self.identity.key_pem, self.identity.certificate_pem)], cluster.file("NEWSWIRE_CA"), True
         )
@@ -92,7 +94,7 @@ class FakeBroker(replication_grpc.ReplicationServicer):
         self.server.start()
         listener = lifecycle.ListenerAddress(name="default", host="localhost", port=self.port)
         request = lifecycle.RegisterBrokerRequest(
-            broker_id=self.number, incarnation=os.urandom(16), listeners=[listener], folder_ids=[os.urandom(16)],
+            broker_id=self.number, incarnation=self.incarnation, listeners=[listener], folder_ids=[os.urandom(16)],
             software_version="test", feature_level_max=1,
         )  # fmt: skip
         self.epoch = self.coordinator.RegisterBroker(request, timeout=10, wait_for_ready=True).broker_epoch
@@ -105,6 +107,9 @@ class FakeBroker(replication_grpc.ReplicationServicer):
         self.beating.join()
         self.server.stop(0).wait()
         self.channel.close()
+
+    def IdentifyProcess(self, request, context):
+        return lifecycle.IdentifyProcessResponse(incarnation=self.incarnation)
 
     def heartbeat(self):
         request = lifecycle.BrokerHeartbeatRequest(
