@@ -81,7 +81,7 @@ struct LogTailTests {
     _ = try await log.append([batch(1, bytes: 40_000), batch(1)])
     #expect(try await read(log, Offset(1))?.isInMemory == true)
     func pass() async throws {
-      try await log.get { $0.tidy() }
+      try await log.get { $0.restTail() }
       _ = try await log.append([batch(1)])
     }
     try await pass()

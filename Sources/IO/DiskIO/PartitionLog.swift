@@ -249,15 +249,17 @@ public final class PartitionLog {
     if log.logStartOffset > start { owner?.logProgressed(nil) }
   }
 
-  /// Takes a checkpoint if that is worth it, or else syncs, and frees a tail that nobody reads. Call it periodically.
+  /// Takes a checkpoint if that is worth it, or else syncs. Call it periodically.
   public func tidy() {
     decide { log, effects in
       log.takeCheckpoint(into: &effects)
       // Only what is synced can be deleted, and with `flush=os` nobody else asks for that.
       if effects.isEmpty { log.sync(into: &effects) }
     }
-    tail.rest()
   }
+
+  /// Stops keeping the newest batches in memory if no consumer reads them any more. Call it periodically.
+  public func restTail() { tail.rest() }
 
   /// Roughly how many bytes would have to be read after a crash.
   public var bytesSinceCheckpoint: Int { log.state == .open ? log.bytesSinceCheckpoint : 0 }

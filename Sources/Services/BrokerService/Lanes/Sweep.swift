@@ -64,6 +64,8 @@ extension LocalPartition {
   func tidy() {
     applyRetention()
     if state.highWatermark == nil { takeCheckpoint() } else { log.tidy() }
+    // A follower may have had consumers while it led.
+    log.restTail()
   }
 
   /// Queues the log for compaction if it is due.
