@@ -14,7 +14,7 @@ from Harness.admin import again, every_log
 from Harness.bombs import snappy_far
 from Harness.cluster import Cluster, until
 from Harness.records import COMPACT, produce_batches, read_answers, read_records
-from Harness.stubs import broker, groups, types
+from Harness.stubs import broker, broker_grpc, groups, types
 
 SETTINGS = {
     "NEWSWIRE_COMPACTION_CHECK_INTERVAL": "100ms",
@@ -259,7 +259,7 @@ def zstd_hard(plain):
     return packed[: ctypes.CDLL("libzstd.so.1").ZSTD_compress(packed, size, bytes(plain), size, 17)]
 
 
-def test_the_swift_client_reads_a_batch_that_even_zstd_grows_beyond_a_message(cluster, name):
+def test_a_batch_that_even_zstd_grows_beyond_a_message_is_read_through_any_broker(cluster, name):
     cluster.create_topic(name, **COMPACT, **{"retention.ms": "-1", "max.message.bytes": "4000000"})
     # Only a high level finds most of these pieces again.
     pieces = [random.randbytes(100) for _ in range(20_000)]
@@ -271,3 +271,9 @@ def test_the_swift_client_reads_a_batch_that_even_zstd_grows_beyond_a_message(cl
     until("a larger batch", lambda: all(log.size_bytes > 4_300_000 for log in every_log(cluster, name)))
     done = cluster.run("consume", name, "--until-end", seconds=30)
     assert done.returncode == 0 and done.stdout.startswith(b"\n".join(values)), done.stderr
+    place = broker.ConsumePartition(topic=name, partition=0, beginning=True)
+    request = broker.ConsumeRequest(partitions=[place], until_end=True, form=types.RECORDS_FORM_BATCHES)
+    for number in (1, 2, 3):
+        with cluster.connect(("grpc.max_receive_message_length", -1), number=number) as channel:
+            answers = broker_grpc.BrokerStub(channel).Consume(request, timeout=20)
+            assert max(len(answer.batches) for answer in answers) > 4 << 20

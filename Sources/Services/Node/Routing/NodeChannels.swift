@@ -22,7 +22,10 @@ public final class NodeChannels: Sendable {
   /// Creates channels that use the certificate of `tls`.
   public init(tls: TLSContext) {
     self.tls = tls
-    options = Self.options
+    var options = Self.options
+    // Compaction can enlarge a batch, at worst to the 64 MiB of its records, and readers get it through any broker.
+    options.messageBytesMax = 65 << 20
+    self.options = options
   }
 
   /// Options for calls between nodes: reconnect quickly, and detect a dead peer within seconds.
