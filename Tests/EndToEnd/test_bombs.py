@@ -147,6 +147,14 @@ def test_what_is_decompressed_for_good_does_not_pile_up_while_it_waits(tmp_path,
         assert peak_bytes(cluster.pid("broker-1")) < 800 * MIB
 
 
+def test_a_bomb_for_an_uncompressed_topic_is_decompressed_only_once(tmp_path, name, refused):
+    with Cluster(tmp_path / "data") as cluster:
+        cluster.create_topic(name, **{"compression.type": "uncompressed"})
+        before = peak_bytes(cluster.pid("broker-1"))
+        assert refused(lambda: produce_batches(cluster, name, bomb("zstd", 60, MIB)))[1] == "MESSAGE_TOO_LARGE"
+        assert peak_bytes(cluster.pid("broker-1")) - before < 110 * MIB
+
+
 def test_a_batch_that_cannot_be_decoded_is_no_damage_if_its_checksum_is_right(tmp_path, refused):
     """Other replicas would have the same bytes, and be put aside one after the other."""
     records = [kafka.Record(b"first"), kafka.Record(b"second", timestamp_ms=1_700_000_000_001)]

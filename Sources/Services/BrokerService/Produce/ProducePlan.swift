@@ -186,12 +186,18 @@ enum ProducePlan {
   private static func recompressed(
     _ bytes: ByteSlice, _ index: Int, _ configuration: TopicConfiguration
   ) throws(Refusal) -> (bytes: ByteSlice, header: RecordBatchHeader) {
+    // What stays uncompressed is refused before a bomb has been decompressed again, and copied.
+    let isPlain = configuration.codec == .none
+    let bytesMax = isPlain ? configuration.messageBytesMax : RecordBatchView.decompressedBytesMax
     let batch: [UInt8]
     do throws(RecordBatchError) {
       batch = try bytes.withUnsafeBytes { bytes throws(RecordBatchError) in
         try RecordBatchView(bytes).recompressed(
-          by: configuration.codec, decompressor: decompressRecords, compressor: compressRecords)
+          by: configuration.codec, bytesMax: bytesMax, decompressor: decompressRecords, compressor: compressRecords)
       }
+    } catch .decompressionFailed where isPlain {
+      throw tooLarge(
+        "batch \(index) of the request has over \(bytesMax) bytes with the topic's compression.type", configuration)
     } catch {
       throw Refusal(error.reason, "batch \(index) of the request: \(error)", field: "batches")
     }
