@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import signal
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -10,7 +11,7 @@ import grpc
 import pytest
 
 from Harness import kafka, nghttp
-from Harness.admin import active
+from Harness.admin import active, partition
 from Harness.cluster import Cluster, hanging, peak_bytes, programs, resident_bytes, status_bytes, until
 from Harness.records import is_written, stream_alone
 from Harness.stubs import broker, types
@@ -233,12 +234,24 @@ def test_small_requests_for_many_partitions_of_a_leader_that_hangs_are_limited_a
         with hanging(cluster.pid("broker-2")):
             calls = [flooding.ProduceStream(iter([stuck] * 500), timeout=120) for _ in range(4)]
             time.sleep(3)
-            for count in 1, 2:
-                assert is_written(other.Produce(broker.ProduceRequest(topic="healthy", records=records * count), timeout=15))
+            # The second is planned off the loop, which must not get its connection paused until the flood is over.
+            for count in 1, 2, 1:
+                assert is_written(other.Produce(broker.ProduceRequest(topic="healthy", records=records * count), timeout=8))
             pid = cluster.pid("broker-1")
             assert peak_bytes(pid) - status_bytes(pid, "RssFile") < 200e6
             for call in calls:
                 call.cancel()
+
+
+def test_the_timeouts_of_requests_that_wait_for_room_for_offline_partitions_do_not_add_up(tmp_path):
+    message = broker.ProduceRequest(topic="offline", records=[types.Record(key=os.urandom(4)) for _ in range(1000)])
+    message.timeout.FromSeconds(2)
+    with crowd(tmp_path, 1) as (cluster, (client,)):
+        cluster.create_topic("offline", 1000, on=[2])
+        os.kill(cluster.pid("broker-2"), signal.SIGTERM)
+        until("no leader", lambda: partition(cluster, "offline").leader_id == 0)
+        # About ten have room at a time.
+        assert len(list(client.ProduceStream(iter([message] * 400), timeout=30))) == 400
 
 
 @pytest.mark.parametrize("form", [types.RECORDS_FORM_BATCHES, types.RECORDS_FORM_STRUCTURED], ids=["batches", "plain"])

@@ -66,10 +66,11 @@ final class HeavyPlans {
     backlog.bytes.subtract(load.bytes, ordering: .relaxed)
   }
 
-  /// Pauses the caller of a request that has to wait, for as long as the backlog is full.
-  func slowDown(_ context: CallContext) {
+  /// Pauses the caller of a request that has to wait, for as long as it `waits` and the backlog is full. Requests for a
+  /// topic that is stuck may keep it full for good.
+  func slowDown(_ context: CallContext, while waits: @escaping () -> Bool) {
     guard backlog.isFull else { return }
-    context.pauseConnection { [backlog] in backlog.isFull }
+    context.pauseConnection { [backlog] in backlog.isFull && waits() }
     if backlog.isCrowded { context.pauseLargeRequests { [backlog] in backlog.isCrowded } }
   }
 

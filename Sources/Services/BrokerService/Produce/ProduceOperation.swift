@@ -107,12 +107,12 @@ final class ProduceOperation {
   /// Begins `request`. The caller is always answered on its own loop; if the request is refused, possibly at once.
   static func begin(
     _ request: NewswireV1.ProduceRequest, for caller: consuming Caller, _ calls: BrokerCalls, on lane: BrokerLane,
-    window: Window? = nil
+    window: Window? = nil, queuedSince: Instant? = nil
   ) {
     let spares = lane.produceSpares
     let operation = spares.operations.take(or: ProduceOperation(calls, lane))
     operation.take(request, caller, calls, window)
-    operation.start(request)
+    operation.start(request, queuedSince: queuedSince)
   }
 
   private init(_ calls: BrokerCalls, _ lane: BrokerLane) {
@@ -138,7 +138,7 @@ final class ProduceOperation {
     parts.removeAll(keepingCapacity: parts.count <= 1)
   }
 
-  private func start(_ request: NewswireV1.ProduceRequest) {
+  private func start(_ request: NewswireV1.ProduceRequest, queuedSince: Instant?) {
     calls.metrics.produceRequests.add()
     do throws(Refusal) {
       let topic = try check(request)
@@ -149,10 +149,10 @@ final class ProduceOperation {
       patience = wanted
       deadline = arrived + patience
       waitingNumber = lane.await(self)
-      try planWhenRoom(request, topic)
+      try planWhenRoom(request, topic, queuedSince: queuedSince)
       // It keeps its memory for as long as followers or another leader take, or until it has been planned.
       if request.recordBytes >= WriteThrottle.writeBytesMin, acks != .none || writes.isEmpty, let context {
-        if writes.isEmpty { lane.heavyPlans.slowDown(context) }
+        if writes.isEmpty { lane.heavyPlans.slowDown(context) { [self] in isAwaited && writes.isEmpty } }
         context.pauseWhileMemoryIsShort { [self] in isAwaited }
       }
     } catch {
@@ -160,12 +160,19 @@ final class ProduceOperation {
     }
   }
 
-  private func planWhenRoom(_ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic) throws(Refusal) {
+  private func planWhenRoom(
+    _ request: NewswireV1.ProduceRequest, _ topic: ResolvedTopic, queuedSince: Instant?
+  ) throws(Refusal) {
     let (parts, id) = (request.partsMax(in: topic) - 1, topic.topic.id)
     guard parts > 0 else { return try plan(request, topic) }
     if lane.limits.parts.takeAtOnce(parts, of: id) {
       countParts(parts, of: id)
       return try plan(request, topic)
+    }
+    // Without a leader, room comes only when others expire, and the timeouts of a stream's requests would add up.
+    if let queuedSince, queuedSince + patience <= arrived, topic.topic.partitions.contains(where: { $0.leader == nil })
+    {
+      throw Refusal(.leaderNotAvailable, "the request has waited behind others for partitions without a leader")
     }
     let load = lane.heavyPlans.hold(request)
     lane.limits.parts.take(parts, of: id, on: loop) { [self] in
@@ -512,7 +519,8 @@ final class ProduceOperation {
 
   private func answered(_ index: Int) {
     unanswered -= 1
-    countedParts = max(0, unanswered - 1)
+    // The budget is shared by all loops, so it is not told of each part.
+    if case let left = max(0, unanswered - 1), left <= countedParts * 7 / 8 { countedParts = left }
     if parts.count > 1 { answeredParts.insert(index) }
     if unanswered == 0, let topic { succeed(topic) }
   }

@@ -40,8 +40,8 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private let call: StreamCall<NewswireV1.ProduceRequest, NewswireV1.ProduceResponse>
   private let calls: BrokerCalls
   private let lane: BrokerLane
-  /// Each with the number of its first request.
-  private var waiting: [(write: Write, number: Int)] = []
+  /// Each with the number of its first request, and when that has arrived.
+  private var waiting: [(write: Write, number: Int, since: Instant)] = []
   /// The waiting batches that a request can join without overtaking another for its partition.
   private var open: [TopicPartition: StreamBatch] = [:]
   /// When the tick's first request arrived; nil between ticks.
@@ -115,12 +115,12 @@ final class ProduceStream: StreamHandler, DeferredWork {
     let bytes = request.recordBytes
     bytesInFlight += bytes
     if !open.isEmpty { open.removeAll(keepingCapacity: true) }
-    waiting.append((.request(request, lane.heavyPlans.hold(request)), nextNumber))
+    waiting.append((.request(request, lane.heavyPlans.hold(request)), nextNumber, lane.loop.now))
     slots.append(.inFlight(bytes))
     beginNext()
     // Flow control would let a whole window more arrive, and a message without room ends the stream.
     guard bytes >= WriteThrottle.writeBytesMin, !waiting.isEmpty else { return }
-    lane.heavyPlans.slowDown(context)
+    lane.heavyPlans.slowDown(context) { [self] in !waiting.isEmpty }
     context.pauseWhileMemoryIsShort { [self] in !waiting.isEmpty }
   }
 
@@ -144,15 +144,16 @@ final class ProduceStream: StreamHandler, DeferredWork {
     let batch = spares.streamBatches.take(or: StreamBatch(request))
     batch.begin(with: request, at: lane.loop.now)
     open[request.place] = batch
-    waiting.append((.batch(batch), nextNumber))
+    waiting.append((.batch(batch), nextNumber, lane.loop.now))
     return batch
   }
 
   private func beginNext() {
     while beginning == .nothing, !waiting.isEmpty {
-      let (write, number) = waiting.removeFirst()
+      let (write, number, since) = waiting.removeFirst()
       beginning = .isInFlight
-      ProduceOperation.begin(request(for: write), for: .stream(self, number), calls, on: lane, window: window)
+      ProduceOperation.begin(
+        request(for: write), for: .stream(self, number), calls, on: lane, window: window, queuedSince: since)
       if beginning == .isInFlight { beginning = .waits }
     }
   }
@@ -238,7 +239,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
     ended.set()
     // Batches for this broker that only wait for the end of the tick are written, as larger requests have been.
     beginNext()
-    for case (.request(_, let load), _) in waiting { lane.heavyPlans.release(load) }
+    for case (.request(_, let load), _, _) in waiting { lane.heavyPlans.release(load) }
     (waiting, open, slots) = ([], [:], [])
     if let ending = ending.take() { lane.stopWaitingForEnd(ending) }
   }
