@@ -69,10 +69,12 @@ struct FaultTests {
         #expect(state == .closed && (isOfReads || story.closeFailure != nil), comment)
       }
       for failure in refused {
-        #expect(failure.reason == .diskFailed && !failure.isTransient, comment)
+        // A single read that fails is taken for a bad sector.
+        let isDamage = place.hasPrefix("read") && failure.reason == .dataCorrupt
+        #expect((failure.reason == .diskFailed || isDamage) && !failure.isTransient, comment)
         #expect(failure.description.contains("Input/output error"), comment)
-        #expect(
-          failure.description.contains(isOfReads ? "segment" : file) || failure.description.contains(file), comment)
+        let name = isDamage ? String(file.split(separator: "/").last ?? "") : file
+        #expect(failure.description.contains(name) || isOfReads && failure.description.contains("segment"), comment)
       }
     case .held, .none: break
     }

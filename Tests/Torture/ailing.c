@@ -2,13 +2,14 @@
 //
 // The control file holds the names of the calls that fail: "sync", "write", "read". With "once" in it the first call
 // that fails removes it, so that the next one works again, as a disk does that hides what it has lost. With "hang",
-// they wait until the file is gone instead.
+// they wait until the file is gone instead. With "inode=N", only calls on that file fail.
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -34,6 +35,9 @@ static int fails(int fd, const char *call) {
   if (count <= 0) return 0;
   words[count] = 0;
   if (strstr(words, call) == NULL || !is_below_root(fd)) return 0;
+  const char *only = strstr(words, "inode=");
+  struct stat status;
+  if (only != NULL && (fstat(fd, &status) != 0 || status.st_ino != strtoull(only + 6, NULL, 10))) return 0;
   if (strstr(words, "hang") != NULL) {
     while (access(control, F_OK) == 0) usleep(20000);
     return 0;

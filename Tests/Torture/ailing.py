@@ -26,6 +26,10 @@ class AilingDisk:
         beside.write_text(words)
         os.replace(beside, self.control)
 
+    def spoil(self, file):
+        """Makes one file unreadable, as bad sectors do."""
+        self.fail(f"read inode={file.stat().st_ino}")
+
     def stall(self, seconds):
         """Makes syncs wait for a while from now on."""
         self.fail("sync hang")

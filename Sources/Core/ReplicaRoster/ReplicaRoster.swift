@@ -155,7 +155,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     }
     if isMissing(assignment, from: folder, disks) {
       let finding = "the replica is missing from the disk folder \(folder)"
-      return opened(place, .failure(.damaged(file: "\(place)", position: 0, finding: finding)), disks)
+      return opened(place, .failure(.damaged(file: "\(place)", position: nil, finding: finding)), disks)
     }
     if disks.hasHeld(place, in: folder) { effects.append(.reportLoss(place)) }
     open(assignment, in: folder)

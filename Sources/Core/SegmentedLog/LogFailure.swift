@@ -3,8 +3,8 @@ public import RecordBatch
 
 /// The reason why a log operation failed.
 public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// A file's contents differ from what was written and synced.
-  case damaged(file: String, position: Int, finding: String)
+  /// A file's contents differ from what was written and synced. `position` is nil if no particular byte is at fault.
+  case damaged(file: String, position: Int?, finding: String)
   /// A batch is as it was written, but its records cannot be read. Other replicas have the same bytes.
   case undecodable(Offset, finding: String)
   /// A file of this log was written by a newer version.
@@ -29,7 +29,8 @@ public enum LogFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// Describes the failure.
   public var description: String {
     switch self {
-    case .damaged(let file, let position, let finding): "\(file) is damaged at byte \(position): \(finding)"
+    case .damaged(let file, let position, let finding):
+      "\(file) is damaged\(position.map { " at byte \($0)" } ?? ""): \(finding)"
     case .undecodable(let offset, let finding):
       "the batch at offset \(offset) cannot be decoded (\(finding)): ask for batches, or go on after it"
     case .unsupportedVersion(let file, let version):

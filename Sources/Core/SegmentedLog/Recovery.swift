@@ -96,7 +96,7 @@ public struct Recovery: Sendable {
   private func create(_ files: [LogFile], on storage: some LogStorage) throws(LogFailure) -> RecoveredLog {
     for file in files {
       guard try storage.size(of: file) ?? 0 == 0, file.segment?.base ?? .zero == .zero else {
-        throw .damaged(file: LogFile.manifest.name, position: 0, finding: "it is missing although \(file) is there")
+        throw .damaged(file: LogFile.manifest.name, position: nil, finding: "it is missing although \(file) is there")
       }
     }
     var repairs: [LogEffect] = []
@@ -127,7 +127,7 @@ public struct Recovery: Sendable {
   }
 
   private func missing(_ file: LogFile) -> LogFailure {
-    .damaged(file: file.name, position: 0, finding: "it is missing")
+    .damaged(file: file.name, position: nil, finding: "it is missing")
   }
 
   private func scan(

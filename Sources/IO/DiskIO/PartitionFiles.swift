@@ -266,7 +266,22 @@ struct PartitionFiles: LogStorage, Sendable {
     guard case .disk(_, let file, ENOENT, _) = error, file.hasPrefix(path), LogFolder.isPresent(at: parent) else {
       return error
     }
-    return .damaged(file: String(file.split(separator: "/").last ?? ""), position: 0, finding: "the file is missing")
+    return Self.damage(ofFileAt: file, "the file is missing")
+  }
+
+  /// Runs `work`, which reads a log that is in service. An I/O error counts as damage of this replica, not as a failure
+  /// of the disk, if that can still read another file: it is a bad sector, or a checksum of the file system.
+  func blamingBadSectors<Answer>(_ work: () throws(LogFailure) -> Answer) throws(LogFailure) -> Answer {
+    do { return try work() } catch {
+      guard case .disk(SystemCalls.reading, let file, EIO, let message) = error, LogFolder.isReadable(at: parent) else {
+        throw error
+      }
+      throw Self.damage(ofFileAt: file, "the disk cannot read a part of it (\(message))")
+    }
+  }
+
+  private static func damage(ofFileAt path: String, _ finding: String) -> LogFailure {
+    .damaged(file: String(path.split(separator: "/").last ?? ""), position: nil, finding: finding)
   }
 
   /// Drops the file from the cache, because it has been replaced or removed.

@@ -6,6 +6,9 @@ internal import SegmentedLog
 
 /// System calls on files. Errors name the operation and the file.
 enum SystemCalls {
+  /// The operation that a failed read names.
+  static let reading = "reading"
+
   static func failure(_ operation: String, _ file: String, code: Int32 = errno) -> LogFailure {
     switch code {
     case ENOSPC, EDQUOT, EFBIG: .diskFull(operation: operation, file: file)
@@ -105,7 +108,7 @@ enum SystemCalls {
     while true {
       let count = pread(descriptor, buffer.baseAddress, buffer.count, off_t(position))
       if count >= 0 { return count }
-      guard errno == EINTR else { throw failure("reading", file()) }
+      guard errno == EINTR else { throw failure(reading, file()) }
     }
   }
 

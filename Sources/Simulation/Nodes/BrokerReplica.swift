@@ -327,7 +327,7 @@ final class BrokerReplica {
       if let epoch = partition.leaderEpoch { world.cleaningChecker.startMoved(place, to: start, in: epoch) }
       storage.deleteRecords(before: start, now: broker.timestamp)
     case .reportDamage(let refusal) where storage.disk.mayBeOutdated: reportDamage(refusal)
-    case .reportDamage(let refusal): found(.damaged(file: "\(place)", position: 0, finding: refusal.message))
+    case .reportDamage(let refusal): found(.damaged(file: "\(place)", position: nil, finding: refusal.message))
     }
   }
 

@@ -68,6 +68,15 @@ public final class LogFolder: Sendable {
   /// True if there is a disk folder at `path`, and not just the place where its disk should be mounted.
   static func isPresent(at path: String) -> Bool { (try? SystemCalls.size(path + "/" + identityName)) != nil }
 
+  /// True if the disk of the folder at `path` answers a read. Blocks.
+  static func isReadable(at path: String) -> Bool {
+    let name = path + "/" + identityName
+    guard let descriptor = try? SystemCalls.open(name, flags: 0) else { return false }
+    defer { close(descriptor) }
+    guard (try? SystemCalls.forgetCached(descriptor, from: 0, file: name)) != nil else { return false }
+    return (try? SystemCalls.contents(name, bytesMax: 4096)) != nil
+  }
+
   /// Opens the folder at `path`, or creates it with an id from `random`. Throws if another process holds it.
   ///
   /// `decompressor` is used for searches by time. `openFilesMax` limits how many segment files are kept open. The
@@ -98,7 +107,7 @@ public final class LogFolder: Sendable {
       try SystemCalls.syncFolder(path)
     } else {
       guard try Self.partitions(in: path).isEmpty else {
-        throw LogFailure.damaged(file: name, position: 0, finding: "it is missing although the folder holds replicas")
+        throw LogFailure.damaged(file: name, position: nil, finding: "it is missing although the folder holds replicas")
       }
       id = UUID128(random: &random)
       cluster = Mutex(nil)

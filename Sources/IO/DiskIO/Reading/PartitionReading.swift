@@ -479,7 +479,7 @@ extension PartitionLog {
     let files = files
     threads.onReadingThread {
       () throws(LogFailure) in
-      try work(files)
+      try files.blamingBadSectors { () throws(LogFailure) in try work(files) }
     } completion: { [weak self] result in
       if case .failure = result, self?.isClosing ?? true { return completion(.failure(.closed)) }
       completion(result)

@@ -509,7 +509,7 @@ final class LogWriter: @unchecked Sendable {
   }
 
   private static func tamperedWith(_ file: LogFile) -> LogFailure {
-    .damaged(file: file.name, position: 0, finding: "it has been removed, replaced or shortened")
+    .damaged(file: file.name, position: nil, finding: "it has been removed, replaced or shortened")
   }
 
   private func remove(_ segments: [SegmentID]) throws(LogFailure) {
