@@ -173,3 +173,12 @@ def test_input_that_could_only_be_taken_by_changing_it(newswire, topic):
     misspelt = '{"value":"x","headers":[{"key":"h","vaule":"v"}]}\n'
     complains(newswire("produce", topic, "--format", "json", stdin=misspelt), 1, "no other members")
     complains(newswire("produce", topic, "-H", os.fsdecode(b"h=\xff"), stdin="a\n"), 2, "argument 4 is not UTF-8")
+
+
+def test_an_option_after_the_name_counts_in_a_posix_environment_too(newswire, topic):
+    assert newswire("topics", "delete", topic, "--dry-run", POSIXLY_CORRECT="1")[0] == 0
+    assert newswire("topics", "describe", topic)[0] == 0
+
+
+def test_an_input_that_is_closed_is_an_error(begin, topic):
+    assert begin("produce", topic, preexec_fn=lambda: os.close(0)).wait(15) == 1

@@ -72,6 +72,9 @@ private func complaint(_ line: String..., environment: [String: String] = [:]) -
     #expect(help.contains("newswire nodes [OPTIONS] [COMMAND …]"))
   }
 
+  @Test("a value that popt would rewrite is refused")
+  func substitution() { #expect(complaint("topics", "create", "--config", "a=!#:+", "news").contains("!#:+")) }
+
   @Test("options are understood in every form that popt knows, before and behind the arguments")
   func forms() throws {
     for line in [

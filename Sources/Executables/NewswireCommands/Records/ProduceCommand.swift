@@ -47,6 +47,10 @@ enum ProduceCommand {
     guard arguments.value(format) == .value || arguments[separator] == nil else {
       throw UsageError("--key-separator and --format json exclude each other: JSON includes the key")
     }
+    // The runtime has taken its number then. No descriptor that was inherited has this flag.
+    guard fcntl(STDIN_FILENO, F_GETFD) & FD_CLOEXEC == 0 else {
+      throw CommandError("standard input is closed: give the records through a pipe or a file")
+    }
     let interruption = try Interruption()
     let status = try await inCluster { client, arguments in
       try await run(client, arguments, interruption)

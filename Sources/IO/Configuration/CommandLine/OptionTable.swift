@@ -40,6 +40,8 @@ final class OptionTable {
 
   /// Parses `words` with popt. With `untilFirstWord`, stops at the first word that is not an option.
   func parse(_ words: [String], untilFirstWord: Bool) throws(UsageError) -> OptionTableResult {
+    // In an option's value, popt would replace that with a later word.
+    guard words.allSatisfy({ strstr($0, "!#:+") == nil }) else { throw UsageError("no argument may contain !#:+") }
     var argv: [UnsafePointer<CChar>?] = (["newswire"] + words).map { UnsafePointer(keep($0)) } + [nil]
     let flags: Int32 = untilFirstWord ? 1 << 2 : 0  // POPT_CONTEXT_POSIXMEHARDER, a macro that Swift cannot import
     let parsed = argv.withUnsafeMutableBufferPointer { argv in

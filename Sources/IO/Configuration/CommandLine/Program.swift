@@ -62,6 +62,8 @@ public struct Program: Sendable {
 
   /// Runs the program with the arguments and environment of this process.
   public func runMain(explain: @Sendable (any Error) -> String = { "\($0)" }) async -> Int32 {
+    // With either, popt takes options after the first argument for arguments, even `--dry-run`.
+    for name in ["POSIXLY_CORRECT", "POSIX_ME_HARDER"] { unsetenv(name) }
     // Swift would replace such bytes without a word.
     let given = UnsafeBufferPointer(start: CommandLine.unsafeArgv, count: Int(CommandLine.argc)).dropFirst()
     if let index = given.firstIndex(where: { $0.flatMap { String(validatingCString: $0) } == nil }) {
