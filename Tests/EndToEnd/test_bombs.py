@@ -162,10 +162,14 @@ def test_a_batch_that_cannot_be_decoded_is_no_damage_if_its_checksum_is_right(tm
     invalid = kafka.encode(records, codec=1, compress=lambda plain: bytes(len(gzip.compress(plain))))
     with Cluster(tmp_path) as own:
         own.create_topic("t", **{"retention.ms": "-1"})
-        produce_batches(own, "t", valid + valid)
-        (file,) = (file for file in own.data.glob("broker-1/**/*.log") if file.stat().st_size == 2 * len(valid))
+        produce_batches(own, "t", valid * 3)
+        (file,) = (file for file in own.data.glob("broker-1/**/*.log") if file.stat().st_size == 3 * len(valid))
         with open(file, "r+b") as log:
-            os.pwrite(log.fileno(), invalid[16:], 16)
+            for place in 0, 2 * len(valid):
+                os.pwrite(log.fileno(), invalid[16:], place + 16)
         for start in ({"offset": 0}, {"timestamp_ms": 1_700_000_000_001}):
             assert refused(lambda: read_answers(own, "t", **start))[1] == "CORRUPT_RECORD_BATCH"
-        assert [record.value for answer in read_answers(own, "t", offset=2) for record in answer.records] == [b"first", b"second"]
+        # What lies between two such batches is not withheld.
+        answers = own.broker().Consume(broker.ConsumeRequest(partitions=[dict(topic="t", offset=2)]), timeout=20)
+        assert [record.value for record in next(answers).records] == [b"first", b"second"]
+        assert refused(lambda: list(answers))[1] == "CORRUPT_RECORD_BATCH"

@@ -1,12 +1,15 @@
 """Whoever has read or written records that an unclean election loses is told so, whatever the winner has in their place."""
 
+import os
+import signal
+
 import grpc
 import pytest
 
 from Harness.admin import active, again, command, partition
 from Harness.cluster import Cluster, suspend, until
 from Harness.records import consume_again, produce_lines
-from Harness.stubs import broker, groups, types
+from Harness.stubs import broker, broker_grpc, groups, types
 
 pytestmark = pytest.mark.timed
 
@@ -112,3 +115,21 @@ def test_epochs_that_no_log_can_have_are_refused(cluster, name, epochs):
     assert commit(cluster, name, epochs=named).error.metadata["field"] == "epochs"
     with pytest.raises(grpc.RpcError, match="epochs must be"):
         list(cluster.broker().Consume(broker.ConsumeRequest(partitions=[{"topic": name, "epochs": named}]), timeout=20))
+
+
+def test_a_reader_that_pauses_meanwhile_does_not_wait_for_an_end_that_is_lost(trio, name):
+    trio.create_topic(name, on=[1, 2], **{"min.insync.replicas": "1"})
+    produce_lines(trio, name, ["x" * 100_000] * 300)
+    suspend(trio.pid("broker-2"))
+    until("one replica in sync", lambda: list(partition(trio, name).in_sync_replicas) == [1])
+    produce_lines(trio, name, ["lost"])
+    with trio.connect(("grpc.http2.bdp_probe", 0)) as channel:
+        request = broker.ConsumeRequest(partitions=[dict(topic=name)], until_end=True)
+        answers = broker_grpc.BrokerStub(channel).Consume(request, timeout=40)
+        first = next(answers)
+        hand_over(trio, name, 1, 2)
+        os.kill(trio.pid("broker-1"), signal.SIGCONT)
+        until("both replicas in sync", lambda: len(partition(trio, name).in_sync_replicas) == 2)
+        command(trio, "partitions", "elect", name)
+        until("the first leader", lambda: partition(trio, name).leader_id == 1)
+        assert sum(len(answer.records) for answer in [first, *answers]) == 300

@@ -47,6 +47,16 @@ struct ReplayThrottleTests {
     #expect(read(&pace, seconds: 4, writes: 2e6, waitingShare: 0.6) > 14e6)
   }
 
+  @Test("however many read at once, none rests so long that its Fetch is given up")
+  func crowd() {
+    var pace = ReplayThrottle()
+    _ = read(&pace, seconds: 2, writes: 2e6, waitingShare: 0.6)
+    let rests = (0..<100).map { _ in
+      pace.rest(afterReading: Self.readBytes, at: Instant(0) + .seconds(2), writtenBytes: 4_000_000) { nil }
+    }
+    #expect(rests.max() == .seconds(1))
+  }
+
   @Test("as soon as the machine has time again, it goes to the readers")
   func recovers() {
     var pace = ReplayThrottle()

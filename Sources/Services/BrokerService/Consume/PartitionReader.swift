@@ -68,7 +68,7 @@ final class PartitionReader {
   private let topicID: [UInt8]
   private(set) var position: Offset
   /// Where to stop reading; nil to continue forever.
-  let end: Offset?
+  private(set) var end: Offset?
   /// True if compaction has made one batch of offsets on both sides of `end`.
   private var isEndWithinBatch = false
   private var hint: BatchPlace?
@@ -176,6 +176,10 @@ final class PartitionReader {
     history = partition.readHistory
     do throws(Refusal) {
       let bounds = try partition.bounds(from: position, mayFollow: readOptions.mayFollow)
+      // As in `open`: the log may have been cut while the caller paused.
+      if let end, end > bounds.limit, partition.state.leaderEpoch != nil, partition.state.knowsEnd {
+        self.end = bounds.limit
+      }
       guard end.map({ position < $0 }) ?? true else { return completion(.answer(news())) }
       let limit = isEndWithinBatch ? bounds.limit : min(end ?? bounds.limit, bounds.limit)
       let read: LogReadResult

@@ -115,8 +115,13 @@ struct PartsRead: Sendable {
     var expected = read.baseOffset
     while let batch = try nextIntact(of: &batches, at: expected, in: read) {
       do throws(RecordBatchError) { try parts.add(batch, allowance.open) } catch {
+        // The records before the batch come first: a caller may be told to go on after it.
+        let hasAddedNothing = if case .decompressionFailed = error { true } else { allowance.isUsedUp }
+        if hasAddedNothing, expected > empty.from {
+          return PartsRead(parts: parts.finish(at: expected), nextOffset: expected)
+        }
         guard allowance.isUsedUp else { throw .decoding(expected, error) }
-        return expected > empty.from ? PartsRead(parts: parts.finish(at: expected), nextOffset: expected) : nil
+        return nil
       }
       if let stop = parts.stoppedAt { return PartsRead(parts: parts.finish(at: stop), nextOffset: stop) }
       expected = batch.header.nextOffset

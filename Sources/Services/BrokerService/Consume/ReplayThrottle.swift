@@ -19,6 +19,8 @@ struct ReplayThrottle {
   private static let rateMax = 16e9
   /// Writes below this rate, in bytes per second, do not slow readers down.
   private static let writesMin = 1e6
+  /// However many readers there are. A `Fetch` gives up a partition that stays silent for twice as long.
+  private static let restMax = Duration.seconds(1)
 
   private struct Look {
     let moment: Instant
@@ -42,7 +44,7 @@ struct ReplayThrottle {
     if last.map({ now - $0.moment >= Self.interval }) ?? true, let waited = waited() {
       adapt(to: Look(moment: now, waited: waited, writtenBytes: writtenBytes))
     }
-    due = max(due, now) + .seconds(Double(bytes) / rate)
+    due = min(max(due, now) + .seconds(Double(bytes) / rate), now + Self.restMax)
     return due - now
   }
 
