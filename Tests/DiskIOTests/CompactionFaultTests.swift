@@ -43,10 +43,6 @@ struct CompactionFaultTests {
     if let place = fault.place {
       places.insert(place)
       for failure in refused + [run.failure].compactMap({ $0 }) {
-        guard !place.hasPrefix("read") else {
-          #expect(failure.reason == .dataCorrupt && failure.description.contains("cannot read"), comment)
-          continue
-        }
         let isSync = place.hasPrefix("sync")
         #expect(failure.reason == (kind == .full && !isSync ? .diskFull : .diskFailed), comment)
         #expect(failure.description.contains(bench.path), comment)

@@ -69,12 +69,10 @@ struct FaultTests {
         #expect(state == .closed && (isOfReads || story.closeFailure != nil), comment)
       }
       for failure in refused {
-        // A single read that fails is taken for a bad sector.
-        let isDamage = place.hasPrefix("read") && failure.reason == .dataCorrupt
-        #expect((failure.reason == .diskFailed || isDamage) && !failure.isTransient, comment)
+        #expect(failure.reason == .diskFailed && !failure.isTransient, comment)
         #expect(failure.description.contains("Input/output error"), comment)
-        let name = isDamage ? String(file.split(separator: "/").last ?? "") : file
-        #expect(failure.description.contains(name) || isOfReads && failure.description.contains("segment"), comment)
+        #expect(
+          failure.description.contains(isOfReads ? "segment" : file) || failure.description.contains(file), comment)
       }
     case .held, .none: break
     }

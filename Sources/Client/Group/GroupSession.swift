@@ -245,11 +245,11 @@ final class GroupSession {
       noteAnswer(response.trailers)
       let answer = response.message
       var assigned: Set<TopicPartition> = []
-      let replaced = replacedPartitions(answer.assignment)
-      lose(replaced)
       for group in answer.assignment {
         for partition in group.partitions { assigned.insert(TopicPartition(group.topic, partition)) }
       }
+      // They are released like any others, and the next answer assigns their successors.
+      assigned.subtract(replacedPartitions(answer.assignment))
       perform(
         member.answered(
           number,
@@ -257,7 +257,6 @@ final class GroupSession {
             epoch: answer.memberEpoch, assignment: assigned,
             heartbeatInterval: answer.heartbeatInterval?.duration ?? .seconds(5),
             sessionTimeout: answer.sessionTimeout?.duration ?? .seconds(45)), now: loop.now))
-      acquire(replaced.filter { assigned.contains($0) && progress[$0] == nil })
     case .failure(let status):
       let error = noteFailure(NewswireError(status))
       perform(member.failed(number, error, now: loop.now, using: &random))
@@ -274,7 +273,7 @@ final class GroupSession {
     let names = Set(assignment.map(\.topic))
     return progress.filter { partition, token in
       names.contains(partition.topic) && token.topicID != topicIDs[partition.topic] && !token.isRevoked
-    }.keys.sorted()
+    }.map(\.key)
   }
 
   private func acquire(_ partitions: [TopicPartition]) {

@@ -31,6 +31,9 @@ struct FakeGroup: Sendable {
   var holdsCommits = false
   /// True while commits are written, but answered with an error.
   var failsCommits = false
+  /// The topic id in assignments, and the one in the latest commit.
+  var topicID: [UInt8] = []
+  var committedTopicID: [UInt8]?
 
   func assignment(of id: String, _ partitions: [TopicPartition]) -> Set<TopicPartition> {
     let ids = members.keys.sorted()
@@ -63,6 +66,7 @@ extension FakeCluster {
         for offset in request.offsets { offsets[TopicPartition(offset.topic, offset.partition)] = offset.offset }
         state.groups[request.group]!.committed.merge(offsets) { $1 }
         state.groups[request.group]!.commits.append((request.memberID, offsets))
+        state.groups[request.group]!.committedTopicID = request.offsets.last?.topicID
         if state.groups[request.group]!.failsCommits { throw refusal(.permissionDenied) }
       }
       return .init(offsets: request.offsets.map { .init(topic: $0.topic, partition: $0.partition) })
@@ -151,7 +155,10 @@ extension FakeCluster {
     }
     let mine = group.assignment(of: request.memberID, all).sorted()
     var grouped: [NewswireV1.TopicPartitions] = []
-    for partition in mine { grouped.append(.init(topic: partition.topic, partitions: [partition.partition])) }
+    for partition in mine {
+      grouped.append(.init(topic: partition.topic, partitions: [partition.partition]))
+      grouped[grouped.count - 1].topicID = group.topicID
+    }
     return .init(
       memberID: request.memberID, memberEpoch: group.epoch, assignment: grouped, heartbeatInterval: .init(.seconds(1)),
       sessionTimeout: .init(.seconds(10)), groupEpoch: group.epoch)

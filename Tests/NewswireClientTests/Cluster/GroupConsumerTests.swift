@@ -153,6 +153,35 @@ struct GroupConsumerTests {
     await cluster.stop()
   }
 
+  @Test("an offset of a deleted topic is not committed to its successor, if one answer tells of both")
+  func replacedTopic() async throws {
+    let cluster = try await FakeCluster()
+    cluster.create("t", partitions: 1)
+    let client = try cluster.client()
+    try await fill(client, 0..<1, partitions: 1)
+    let assignments = Mutex(0)
+    var options = GroupConsumerOptions()
+    options.autoCommitInterval = nil
+    options.listener.onAssigned = { _ in assignments.withLock { $0 += 1 } }
+    let member = client.groupConsumer(group: "g", topics: ["t"], options)
+    var records = member.records.makeAsyncIterator()
+    _ = try await records.next()
+    let heartbeats = cluster.state.withLock { state in
+      state.groups["g"]!.topicID = [UInt8](repeating: 7, count: 16)
+      return state.groups["g"]!.heartbeats
+    }
+    try await wait { cluster.state.withLock { $0.groups["g"]!.heartbeats } >= heartbeats + 2 }
+    try await member.commit([TopicPartition("t", 0): 1])
+    #expect(cluster.state.withLock { $0.groups["g"]!.committedTopicID } == [])
+    // The successor is assigned once the reader has finished with its record.
+    let reading = read(member, as: 1, into: Ledger())
+    try await wait { assignments.withLock { $0 } == 2 }
+    try await member.close()
+    try await reading.value
+    await client.close()
+    await cluster.stop()
+  }
+
   @Test("what was read before a member was thrown out is not committed behind its back")
   func lateCommits() async throws {
     let cluster = try await FakeCluster()

@@ -117,7 +117,7 @@ public final class Compactor: Sendable {
     let before = run
     var told = monotonicNow()
     while !isStopping.load(ordering: .relaxed), !work.breakOff.isSet {
-      let step = try work.files.blamingBadSectors { () throws(LogFailure) in try cleaner.step() }
+      let step = try cleaner.step()
       run = before.with(cleaner.progress)
       switch step {
       case .working: break
