@@ -1,4 +1,5 @@
 import Bytes
+import CFaultyDisk
 import Glibc
 import Model
 import RecordBatch
@@ -123,6 +124,19 @@ struct RotTests {
     log = try await bench.open(folder, 0, configuration)
     #expect(try await readAll(log, written) == nil)
     try await log.close()
+  }
+
+  @Test("only a read that keeps failing, on a disk that reads other files, is damage", arguments: 0..<3)
+  func badSector(kind: Int) async throws {
+    let (files, times, reason) =
+      [("/*.log", 1, nil), ("/*.log", .max, .dataCorrupt), ("/*", .max, .diskFailed)][kind]
+      as (String, Int, ErrorReason?)
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(try bench.folder())
+    _ = try await log.append([batch()])
+    let fault = Fault(.broken, bench.path + files, calls: faulty_read, times: times)
+    #expect(try await scrub(log).damage?.reason == reason && fault.changedCount > 0)
   }
 
   @Test("indexes that are removed while the log is idle are rebuilt, and it goes on")

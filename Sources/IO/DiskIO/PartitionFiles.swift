@@ -269,14 +269,18 @@ struct PartitionFiles: LogStorage, Sendable {
     return Self.damage(ofFileAt: file, "the file is missing")
   }
 
-  /// Runs `work`, which reads a log that is in service. An I/O error counts as damage of this replica, not as a failure
-  /// of the disk, if that can still read another file: it is a bad sector, or a checksum of the file system.
+  /// Runs `work`, which only reads a log that is in service, and repeats it after an I/O error. A second one counts as
+  /// damage of this replica, not as a failure of the disk, if that could read another file after each: it is a bad
+  /// sector, or a checksum of the file system.
   func blamingBadSectors<Answer>(_ work: () throws(LogFailure) -> Answer) throws(LogFailure) -> Answer {
-    do { return try work() } catch {
-      guard case .disk(SystemCalls.reading, let file, EIO, let message) = error, LogFolder.isReadable(at: parent) else {
-        throw error
+    var isRepeated = false
+    while true {
+      do { return try work() } catch {
+        guard case .disk(SystemCalls.reading, let file, EIO, let message) = error, LogFolder.isReadable(at: parent)
+        else { throw error }
+        if isRepeated { throw Self.damage(ofFileAt: file, "the disk cannot read a part of it (\(message))") }
+        isRepeated = true
       }
-      throw Self.damage(ofFileAt: file, "the disk cannot read a part of it (\(message))")
     }
   }
 

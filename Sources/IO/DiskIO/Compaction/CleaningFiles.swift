@@ -23,7 +23,7 @@ final class CleaningFiles: CompactionStorage {
   func size(of file: LogFile) throws(LogFailure) -> Int? { try files.size(of: file) }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
-    try files.read(file, at: position, into: buffer)
+    try files.blamingBadSectors { () throws(LogFailure) in try files.read(file, at: position, into: buffer) }
   }
 
   func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
