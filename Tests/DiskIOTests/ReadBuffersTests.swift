@@ -60,4 +60,12 @@ struct ReadBuffersTests {
     }
     #expect(takenCount > 5000)
   }
+
+  @Test(
+    "more than two loops divide the memory for readers, down to a minimum",
+    arguments: [(1, [16, 4, 6]), (2, [16, 4, 6]), (4, [8, 2, 3]), (8, [4, 2, 2]), (64, [4, 2, 2])])
+  func shares(loopCount: Int, expected: [Int]) {
+    let share = ReadersShare(loopCount: loopCount)
+    #expect([share.tailBytes >> 20, share.newBuffers, share.oldBuffers] == expected)
+  }
 }

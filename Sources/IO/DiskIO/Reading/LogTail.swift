@@ -142,13 +142,14 @@ struct LogTail {
 
 /// Bounds the memory for the tails of one loop's logs. Slow readers may hold some of it as well.
 final class TailMemory: Sendable {
-  private static let bytesMax = 16 << 20
-
+  private let bytesMax: Int
   private let used = Atomic<Int>(0)
+
+  init(bytesMax: Int) { self.bytesMax = bytesMax }
 
   /// How much is left. Large batches leave a quarter to small ones.
   func room(forLarge isLarge: Bool) -> Int {
-    max(0, (isLarge ? Self.bytesMax / 4 * 3 : Self.bytesMax) - used.load(ordering: .relaxed))
+    max(0, (isLarge ? bytesMax / 4 * 3 : bytesMax) - used.load(ordering: .relaxed))
   }
 
   /// Allocates `count` bytes. Returns nil if too much is in use. Call it on the loop.

@@ -15,7 +15,7 @@ public final class DiskThreads: Sendable {
   /// The maximum number of bytes waiting to be written to one folder. Further appends are refused.
   public let waitingBytesMax: Int
   /// Memory in which the loop's logs keep their latest batches for readers.
-  let tailMemory = TailMemory()
+  let tailMemory: TailMemory
   private let folders = Mutex<[ObjectIdentifier: FolderThreads]>([:])
   /// Operations collected in this tick.
   private let gathering: LoopBound<Gathering>
@@ -32,18 +32,25 @@ public final class DiskThreads: Sendable {
     let heads = ChunkAllocator()
     /// Memory for batches that are verified and then sent. Readers of old records hold theirs for longer, which must
     /// not starve readers of new ones.
-    let sendable = (new: ReadBuffers(countMax: 4), old: ReadBuffers(countMax: 6))
+    let sendable: (new: ReadBuffers, old: ReadBuffers)
     var scratch: ByteStorage?
     var searchSteps = 0
     /// The rules of the log configured last. The next log is likely to share them.
     var rules = LogRules(LogConfiguration())
+
+    init(_ share: ReadersShare) {
+      sendable = (ReadBuffers(countMax: share.newBuffers), ReadBuffers(countMax: share.oldBuffers))
+    }
   }
 
-  /// Creates the disk threads of `loop`. The loop must be running before anything is appended.
-  public init(loop: EventLoop, waitingBytesMax: Int = 64 << 20) {
+  /// Creates the disk threads of `loop`, one of `loopCount` that share the memory for readers. The loop must be running
+  /// before anything is appended.
+  public init(loop: EventLoop, loopCount: Int = 1, waitingBytesMax: Int = 64 << 20) {
     self.loop = loop
     self.waitingBytesMax = waitingBytesMax
-    gathering = LoopBound(Gathering(), on: loop)
+    let share = ReadersShare(loopCount: loopCount)
+    tailMemory = TailMemory(bytesMax: share.tailBytes)
+    gathering = LoopBound(Gathering(share), on: loop)
     gathering.execute { [weak self] _ in loop.addTickHook { self?.handOver() } }
   }
 

@@ -18,7 +18,7 @@ final class BrokerLanes: Sendable {
     scrub: ScrubSettings, limits: ProduceLimits, health: DiskHealth, metrics: BrokerMetrics, logger: Logger
   ) {
     self.loops = loops.loops.map { ObjectIdentifier($0) }
-    disks = loops.loops.map { DiskThreads(loop: $0) }
+    disks = loops.loops.map { DiskThreads(loop: $0, loopCount: loops.loops.count) }
     all = disks.map { [lease] disk in
       let lane = BrokerLane(
         disk: disk, broker: broker, coordinators: coordinators, replication: replication, scrub: scrub, limits: limits,
