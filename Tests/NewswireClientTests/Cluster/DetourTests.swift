@@ -39,4 +39,21 @@ struct DetourTests {
     await client.close()
     await cluster.stop()
   }
+
+  @Test("the check for lost records takes a detour too, although nothing is sent meanwhile")
+  func lossCheck() async throws {
+    try await FakeCluster.with(brokers: 2, leader: 2) { cluster, client in
+      var options = ProducerOptions()
+      options.deliveryTimeout = .seconds(20)
+      let producer = client.producer(options)
+      try await producer.send(ProducerRecord(topic: "t", value: "a"))
+      // The leader's last words are that it has forgotten the producer.
+      cluster.lose("t", 0, from: 1, knowsProducers: false)
+      cluster.state.withLock { $0.faults = [.delay(.milliseconds(300))] }
+      let sending = Task { try await producer.send(ProducerRecord(topic: "t", value: "b")) }
+      while !cluster.state.withLock({ $0.faults.isEmpty }) { try await Task.sleep(for: .milliseconds(5)) }
+      await cluster.stop(2, grace: .seconds(1))
+      #expect(try await sending.value.offset == 1)
+    }
+  }
 }

@@ -80,6 +80,21 @@ final class FakeCluster: Sendable {
     for id in 1...brokers { try await start(id) }
   }
 
+  /// Runs `body` with a cluster that has the topic "t", and a client. Ends both afterwards, also after an error.
+  static func with(
+    brokers: Int32 = 1, partitions: Int = 1, leader: Int32 = 1,
+    _ body: (FakeCluster, NewswireClient) async throws -> Void
+  ) async throws {
+    let cluster = try await FakeCluster(brokers: brokers)
+    cluster.create("t", partitions: partitions, leader: leader)
+    let client = try cluster.client()
+    var failure: (any Error)?
+    do { try await body(cluster, client) } catch { failure = error }
+    await client.close()
+    await cluster.stop()
+    if let failure { throw failure }
+  }
+
   deinit {
     // The last reference may be released on one of the group's own loops.
     Task.detached { [group] in group.stop() }
@@ -97,9 +112,9 @@ final class FakeCluster: Sendable {
     servers.withLock { $0[id] = server }
   }
 
-  /// Stops the broker, as if it were killed.
-  func stop(_ id: Int32) async {
-    await servers.withLock { $0.removeValue(forKey: id) }?.shutdown(grace: .zero)
+  /// Stops the broker, as if it were killed. With `grace`, it answers the calls that have begun.
+  func stop(_ id: Int32, grace: Duration = .zero) async {
+    await servers.withLock { $0.removeValue(forKey: id) }?.shutdown(grace: grace)
   }
 
   func stop() async {

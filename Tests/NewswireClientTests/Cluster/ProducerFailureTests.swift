@@ -22,19 +22,16 @@ struct ProducerFailureTests {
     deliveryTimeout: Duration = .seconds(60), with change: (inout ProducerOptions) -> Void = { _ in },
     _ body: (FakeCluster, Producer, Outcomes) async throws -> Void
   ) async throws {
-    let cluster = try await FakeCluster()
-    cluster.create("t", partitions: 3)
-    let client = try cluster.client()
-    let outcomes = Outcomes()
-    var options = ProducerOptions()
-    options.deliveryTimeout = deliveryTimeout
-    options.onAcknowledgement = { told in outcomes.errors.withLock { $0.append(told.error) } }
-    change(&options)
-    let producer = client.producer(options)
-    try await producer.send(record("first"))
-    try await body(cluster, producer, outcomes)
-    await client.close()
-    await cluster.stop()
+    try await FakeCluster.with(partitions: 3) { cluster, client in
+      let outcomes = Outcomes()
+      var options = ProducerOptions()
+      options.deliveryTimeout = deliveryTimeout
+      options.onAcknowledgement = { told in outcomes.errors.withLock { $0.append(told.error) } }
+      change(&options)
+      let producer = client.producer(options)
+      try await producer.send(record("first"))
+      try await body(cluster, producer, outcomes)
+    }
   }
 
   private func record(_ value: String, to partition: Int32 = 0) -> ProducerRecord {

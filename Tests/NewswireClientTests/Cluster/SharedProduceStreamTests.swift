@@ -10,13 +10,10 @@ struct SharedProduceStreamTests {
   private func with(
     _ faults: [FakeCluster.Fault] = [], _ body: (FakeCluster, NewswireClient) async throws -> Void
   ) async throws {
-    let cluster = try await FakeCluster()
-    cluster.create("t", partitions: 1)
-    cluster.state.withLock { $0.faults = faults }
-    let client = try cluster.client()
-    try await body(cluster, client)
-    await client.close()
-    await cluster.stop()
+    try await FakeCluster.with { cluster, client in
+      cluster.state.withLock { $0.faults = faults }
+      try await body(cluster, client)
+    }
   }
 
   private func wait(for cluster: FakeCluster, until isMet: (FakeCluster.State) -> Bool) async throws {
