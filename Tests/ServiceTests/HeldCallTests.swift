@@ -30,7 +30,8 @@ struct HeldCallTests {
       @Sendable func attempt() throws {
         attempts.withLock { $0 += 1 }
         guard attempts.withLock({ $0 }) == 1 else { return }
-        loop.execute { usleep(600_000) }
+        // During the pause before the next attempt.
+        loop.execute { loop.schedule(after: .milliseconds(10)) { usleep(600_000) } }
         throw Refusal(.leaderNotAvailable, "not yet")
       }
       let outcome: Void? = await withTaskExecutorPreference(loop) {
@@ -60,9 +61,10 @@ struct HeldCallTests {
         return try await channel.unary(NewswireV1.Broker.produce, request, options: options).partitions.first?
           .baseOffset
       }
-      let held = Task { try await write() }
       let requests = BrokerMetrics(try await cluster.environment(.broker(other)).metrics).produceRequests
-      try await until("its arrival") { requests.value > 0 }
+      let before = requests.value
+      let held = Task { try await write() }
+      try await until("its arrival") { requests.value > before }
       if isCancelled { held.cancel() }
       // Longer than the pause between two attempts.
       try await Task.sleep(for: .milliseconds(500))
