@@ -154,8 +154,8 @@ let tests: [Target] = [
     "ServiceTests",
     [
       "Model", "Bytes", "RecordBatch", "SegmentedLog", "Partition", "ClusterMetadata", "Group", "Messages", "Runtime",
-      "Transport", "Certificates", "Configuration", "Observability", "Node", "CoordinatorService", "BrokerService",
-      "GroupCoordinatorService", "NewswireClient", "TestSupport",
+      "Transport", "DiskIO", "Certificates", "Configuration", "Observability", "Node", "CoordinatorService",
+      "BrokerService", "GroupCoordinatorService", "NewswireClient", "TestSupport",
     ]),
   test("HouseTests", []),
   test(

@@ -139,6 +139,26 @@ struct RotTests {
     #expect(try await scrub(log).damage?.reason == reason && fault.changedCount > 0)
   }
 
+  @Test("a folder keeps the scrub's bookmarks, and has none if any of their bytes has rotted")
+  func bookmarks() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let kept = [Int32(0), 7].map {
+      ScrubBookmark(TopicPartition(topic: UUID128(high: 1, low: 2), partition: PartitionIndex($0)), at: Offset(1 << 40))
+    }
+    #expect(folder.scrubBookmarks().isEmpty)
+    try folder.keep(kept)
+    #expect(folder.scrubBookmarks() == kept)
+    let whole = try #require(try SystemCalls.contents("\(bench.path)/scrub", bytesMax: 4096))
+    for position in whole.indices {
+      var rotten = whole
+      rotten[position] ^= 1
+      try SystemCalls.replace("scrub", in: bench.path, with: rotten)
+      #expect(folder.scrubBookmarks().isEmpty)
+    }
+  }
+
   @Test("indexes that are removed while the log is idle are rebuilt, and it goes on")
   func indexesRemovedWhileOpen() async throws {
     let bench = try Workbench()

@@ -40,7 +40,7 @@ def write_to_each(cluster, topic, count):
 
 def log(cluster, topic, partition=0):
     request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic, partitions=[partition])])
-    return cluster.broker().DescribeLogs(request, timeout=10).logs[0]
+    return cluster.broker().DescribeLogs(request, timeout=10, wait_for_ready=True).logs[0]
 
 
 def test_writes_go_on_while_thousands_of_partitions_expire(cluster):
@@ -130,6 +130,27 @@ def test_a_log_that_grows_faster_than_it_is_scrubbed_does_not_hold_up_the_others
         return len(passes) > 1
 
     until("the quiet partition is scrubbed", has_passed_again, 60)
+
+
+@pytest.mark.parametrize("cluster", [{"NEWSWIRE_SCRUB_INTERVAL": "10s", "NEWSWIRE_SCRUB_BYTES_PER_SECOND": "2MiB"}], indirect=True)
+def test_the_scrub_continues_after_a_crash(cluster):
+    cluster.create_topic("long", **{"segment.bytes": "1000000"})
+    for _ in range(30):
+        write(cluster, "long", [types.Record(value=bytes(900_000))])
+    until("most has been read", lambda: log(cluster, "long").scrub.read_bytes > 19_000_000, 90)
+    cluster.restart("broker-1")
+    read = []
+
+    def has_ended():
+        try:
+            scrub = log(cluster, "long").scrub
+        except (grpc.RpcError, IndexError):  # It is still starting.
+            return False
+        read.append(scrub.read_bytes)
+        return scrub.ended_ms > 0
+
+    until("the pass has ended", has_ended, 90)
+    assert 0 < max(read) < 18_000_000
 
 
 @pytest.mark.parametrize("kind", ["*.index", "*.timeindex", "manifest"])

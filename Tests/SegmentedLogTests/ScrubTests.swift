@@ -106,6 +106,14 @@ struct ScrubTests {
     #expect(try check.perform(on: host.disk).indexes == .fine)
   }
 
+  @Test("a pass resumes at the start of an offset's segment, or of the log if the offset is beyond its end")
+  func resuming() throws {
+    let log = try written().log
+    let last = log.end.segment.base
+    let starts = [last + 1, log.logEndOffset + 1].map { log.check(after: nil, orAt: $0, bytesMax: 1)?.start.position }
+    #expect(last > .zero && starts.map { $0?.offset } == [last, .zero])
+  }
+
   @Test("a pass reads every durable batch once, piece by piece, and ends", arguments: [1, 300, 1 << 20])
   func whole(bytesMax: Int) throws {
     let host = try written()

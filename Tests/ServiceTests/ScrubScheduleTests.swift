@@ -1,3 +1,4 @@
+import DiskIO
 import Model
 import Testing
 
@@ -63,6 +64,34 @@ struct ScrubScheduleTests {
       #expect(schedule.next(among: replicas(places), at: after(0)) == place)
       schedule.passed(at: after(0))
     }
+  }
+
+  @Test("a bookmark follows the round, and only the first pass begins at its offset")
+  func bookmarks() {
+    var schedule = ScrubSchedule(interval: .seconds(100))
+    let recalled = ScrubBookmark(places[1], at: Offset(5))
+    schedule.resume(at: recalled)
+    #expect(schedule.next(among: replicas([]), at: after(0)) == nil && schedule.bookmark == recalled)
+    #expect(schedule.next(among: replicas(places), at: after(0)) == places[1])
+    #expect(schedule.firstOffset == Offset(5) && schedule.bookmark == recalled)
+    schedule.reached(place(7, 70), reading: 70, of: 700)
+    #expect(schedule.bookmark == ScrubBookmark(places[1], at: Offset(7)))
+    schedule.passed(at: after(0))
+    for next in [places[2], places[0]] {
+      #expect(schedule.bookmark == ScrubBookmark(next, at: .zero))
+      #expect(schedule.next(among: replicas(places), at: after(1)) == next)
+      schedule.passed(at: after(1))
+    }
+    #expect(schedule.bookmark == nil)
+    #expect(schedule.next(among: replicas(places), at: after(100)) == places[1] && schedule.firstOffset == .zero)
+  }
+
+  @Test("a bookmark in a replica that is gone leads to the start of the next one")
+  func bookmarkGone() {
+    var schedule = ScrubSchedule(interval: .seconds(100))
+    schedule.resume(at: ScrubBookmark(places[1], at: Offset(5)))
+    #expect(schedule.next(among: replicas([places[0], places[2]]), at: after(0)) == places[2])
+    #expect(schedule.firstOffset == .zero)
   }
 
   @Test("one that is new comes first, and one that is gone is forgotten")

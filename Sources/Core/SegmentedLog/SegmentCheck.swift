@@ -124,16 +124,18 @@ public struct SegmentCheck: Hashable, Sendable {
 }
 
 extension SegmentedLog {
-  /// The next part of the log to verify, after `place` or from the start; nil if nothing durable is left. A `suspect`
-  /// in which damage was found is read again first, if it is still part of the log.
+  /// The next part of the log to verify, after `place`, or else from the segment that holds `first`; nil if nothing
+  /// durable is left. A `suspect` in which damage was found is read again first, if it is still part of the log.
   ///
   /// A place in another log, even one with the same name, is ignored, and the pass starts over.
   public func check(
-    after place: SegmentCheck.CheckedPlace?, suspect: SegmentCheck? = nil, bytesMax: Int
+    after place: SegmentCheck.CheckedPlace?, orAt first: Offset = .zero, suspect: SegmentCheck? = nil, bytesMax: Int
   ) -> SegmentCheck? {
     if let suspect, stillHolds(suspect) { return suspect }
+    // An offset beyond the end is from a log that this one has replaced.
+    let start = place == nil && first <= logEndOffset ? first : .zero
     let place = place.flatMap { $0.version.isOfSameLog(as: version) ? $0 : nil }
-    var index = place.map { segmentIndex(containing: $0.position.offset) } ?? 0
+    var index = segmentIndex(containing: place?.position.offset ?? start)
     var from: SegmentCheck.CheckedPlace?
     // A missing segment has been merged or deleted. After a truncation, the checksum so far is useless.
     if let place, place.version == version,

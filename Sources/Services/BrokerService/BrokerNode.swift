@@ -25,6 +25,7 @@ public final class BrokerNode: NodeService {
   private let progress: LaneProgress
   private let sizes: LeaderPartitionSizes
   private let directory: LoopBound<ReplicaDirectory>
+  private let scrub: ScrubSettings
   private let compactor: Compactor
   private let producerIDs: ProducerIDs
   private let id: BrokerID
@@ -58,11 +59,11 @@ public final class BrokerNode: NodeService {
       tls: environment.clientTLS,
       catchUp: SharedQuota(bytesPerSecond: environment.configuration.value(BrokerKeys.catchUp)))
     let scrubBytes = environment.configuration.value(BrokerKeys.scrubBytes)
+    scrub = ScrubSettings(
+      quota: scrubBytes > 0 ? SharedQuota(bytesPerSecond: scrubBytes) : nil,
+      interval: environment.configuration.value(BrokerKeys.scrubInterval))
     lanes = BrokerLanes(
-      environment.loops, broker: id, coordinators: coordinators, replication: replication,
-      scrub: ScrubSettings(
-        quota: scrubBytes > 0 ? SharedQuota(bytesPerSecond: scrubBytes) : nil,
-        interval: environment.configuration.value(BrokerKeys.scrubInterval)),
+      environment.loops, broker: id, coordinators: coordinators, replication: replication, scrub: scrub,
       limits: ProduceLimits(receivedBytesMax: environment.receivedBytesMax, loopCount: environment.loops.loops.count),
       health: health, metrics: metrics, logger: environment.logger)
     progress = LaneProgress(count: lanes.all.count + 1)
@@ -117,6 +118,7 @@ public final class BrokerNode: NodeService {
       environment.runUntilFailure { try await membership.run() },
       environment.runUntilFailure { try await replica.run() },
       environment.runUntilFailure { try await peers.run() },
+      environment.runUntilFailure { [self] in try await keepScrubBookmarks() },
     ]
     running.withLock { $0 = (membership, tasks) }
     follow(membership)
@@ -156,8 +158,9 @@ public final class BrokerNode: NodeService {
     let expireAfter = environment.configuration.value(BrokerKeys.producers)
     let (compactor, compaction) = (compactor, environment.configuration.value(BrokerKeys.compactionInterval))
     for lane in lanes.all {
+      let bookmark = folders.scrubBookmarks.first { lanes.isOwner(lane.loop, of: $0.place) }
       lane.execute { [sizes] lane in
-        lane.start()
+        lane.start(scrubbingAt: bookmark)
         _ = lane.loop.schedule(every: LeaderPartitionSizes.interval) { sizes.note(lane.takeLeaderSizes()) }
         let tidying = Sweep(lane) { $0.tidy() }
         _ = lane.loop.schedule(every: interval ?? .seconds(300)) {
@@ -169,6 +172,15 @@ public final class BrokerNode: NodeService {
         let compacting = Sweep(lane) { $0.compactIfDue(by: compactor) }
         _ = lane.loop.schedule(every: compaction) { compacting.begin(lane.compacted.sorted()) }
       }
+    }
+  }
+
+  /// Notes now and then how far the scrub has got. Reading everything can take longer than a process lives.
+  private func keepScrubBookmarks() async throws {
+    while scrub.quota != nil {
+      try await Task.sleep(for: max(scrub.idlePause, .seconds(1)))
+      let bookmarks = await lanes.onAll { lane, done in done(lane.scrubber.bookmark) }.compactMap(\.self)
+      directory.execute { $0.keep(bookmarks) }
     }
   }
 

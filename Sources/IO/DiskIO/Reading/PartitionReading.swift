@@ -390,12 +390,12 @@ extension PartitionLog {
     }
   }
 
-  /// The next part of the log to scrub, after `place` or from the start; nil at the end of the log. A `suspect` that
-  /// was found damaged comes first, if it is still part of this log.
+  /// The next part of the log to scrub, after `place`, or else from the segment that holds `first`; nil at the end of
+  /// the log. A `suspect` that was found damaged comes first, if it is still part of this log.
   public func check(
-    after place: SegmentCheck.CheckedPlace?, suspect: SegmentCheck? = nil, bytesMax: Int
+    after place: SegmentCheck.CheckedPlace?, orAt first: Offset = .zero, suspect: SegmentCheck? = nil, bytesMax: Int
   ) -> SegmentCheck? {
-    log.check(after: place, suspect: suspect, bytesMax: bytesMax)
+    log.check(after: place, orAt: first, suspect: suspect, bytesMax: bytesMax)
   }
 
   /// Checks of only the indexes, for the segments that begin in `offsets`.

@@ -122,11 +122,11 @@ final class BrokerLane {
   }
 
   /// Starts the periodic visits of replicas, and scrubbing.
-  func start() {
+  func start(scrubbingAt bookmark: ScrubBookmark?) {
     // Strong on purpose: a weak reference would slow down all reference counting of the lane, which happens on every
     // call.
     _ = loop.schedule(every: Self.visitInterval) { [self] in visitReplicas() }
-    scrubber.start()
+    scrubber.start(at: bookmark)
   }
 
   // MARK: Visits

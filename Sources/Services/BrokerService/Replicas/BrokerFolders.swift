@@ -13,6 +13,8 @@ struct BrokerFolders: Sendable {
   let all: [LogFolder]
   /// Folders that could not be opened, with the reason. The next start tries them again.
   let leftOut: [(path: String, failure: LogFailure)]
+  /// Where the previous process's lanes stopped scrubbing. Every folder keeps a copy.
+  let scrubBookmarks: [ScrubBookmark]
 
   /// Opens or creates the folders at `paths`. Throws if one is in use, damaged or belongs to another cluster. A folder
   /// is left out if its disk has failed or is too full to replay its journals, provided that another one can be opened.
@@ -42,6 +44,7 @@ struct BrokerFolders: Sendable {
     }
     all = folders
     self.leftOut = leftOut
+    scrubBookmarks = folders.lazy.map { $0.scrubBookmarks() }.first { !$0.isEmpty } ?? []
     _ = try knownCluster()
   }
 

@@ -38,11 +38,15 @@ final class FolderKeeper {
   private var isMarking = false
   private var isTidying = false
   private var isMakingRoom = false
+  private var isKeepingBookmarks = false
+  /// What the folder is known to hold.
+  private var bookmarks: [ScrubBookmark]
   private var isClosed = false
   private var timers: [LoopTimer] = []
 
-  init(_ folder: LogFolder, health: DiskHealth, logger: Logger, loop: EventLoop) {
+  init(_ folder: LogFolder, bookmarks: [ScrubBookmark], health: DiskHealth, logger: Logger, loop: EventLoop) {
     self.folder = folder
+    self.bookmarks = bookmarks
     self.health = health
     self.logger = logger
     self.loop = loop
@@ -141,6 +145,20 @@ final class FolderKeeper {
       openingCount -= 1
       for (log, outcome) in zip(next, outcomes) { onOpened(log.partition, outcome) }
       openNext()
+    }
+  }
+
+  /// Stores the scrub's bookmarks if they have changed. A disk that is busy with earlier ones, or full, gets later ones.
+  func keep(_ latest: [ScrubBookmark]) {
+    guard latest != bookmarks, !isKeepingBookmarks, !isClosed, health.failure(of: folder.id) == nil else { return }
+    // Deletions need what room there is.
+    guard !health.fullFolders.contains(folder.id) else { return }
+    isKeepingBookmarks = true
+    run { folder throws(LogFailure) in
+      try folder.keep(latest)
+    } completion: { [weak self] outcome in
+      self?.isKeepingBookmarks = false
+      if case .success = outcome { self?.bookmarks = latest }
     }
   }
 

@@ -35,7 +35,9 @@ final class ReplicaDirectory: DiskInventory {
   ) {
     self.id = id
     keepers = Dictionary(
-      uniqueKeysWithValues: folders.all.map { ($0.id, FolderKeeper($0, health: health, logger: logger, loop: loop)) })
+      uniqueKeysWithValues: folders.all.map {
+        ($0.id, FolderKeeper($0, bookmarks: folders.scrubBookmarks, health: health, logger: logger, loop: loop))
+      })
     roster = Roster(broker: id, folders: folders.all.map(\.id), found: found)
     self.lanes = lanes
     self.health = health
@@ -58,6 +60,9 @@ final class ReplicaDirectory: DiskInventory {
     isClosed = true
     for keeper in keepers.values { keeper.close() }
   }
+
+  /// Stores the scrub's bookmarks in every folder.
+  func keep(_ bookmarks: [ScrubBookmark]) { for keeper in keepers.values { keeper.keep(bookmarks) } }
 
   // MARK: Events
 

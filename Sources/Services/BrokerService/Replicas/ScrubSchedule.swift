@@ -1,3 +1,4 @@
+internal import DiskIO
 internal import Model
 internal import SegmentedLog
 
@@ -5,8 +6,10 @@ internal import SegmentedLog
 struct ScrubSchedule {
   /// The time between two passes over a replica.
   let interval: Duration
-  /// The share of the replicas that the first round leaves for its end.
+  /// The share of the replicas that the first round leaves for its end, unless there is a bookmark.
   private let firstShare: Double
+  /// Where an earlier process left off, until the first pass has ended.
+  private var recalled: ScrubBookmark?
   /// When the last pass over each replica ended.
   private var passes = PartitionMap<Instant>()
   /// The replicas due for a pass, the next one last. Sorted once per round instead of for each of thousands.
@@ -17,8 +20,20 @@ struct ScrubSchedule {
   /// True if the pass has read more than the log held when it began. It might never catch up with a log that grows.
   var hasReadEnough: Bool { (current?.bytesLeft ?? 0) < 0 }
 
-  /// Passes are forgotten at a restart, so each process should begin at another `firstShare`, from 0 to below 1.
+  /// The offset at which the current pass begins.
+  var firstOffset: Offset { recalled.flatMap { $0.place == current?.place ? $0.offset : nil } ?? .zero }
+
+  /// Where a later process should continue; nil between two rounds.
+  var bookmark: ScrubBookmark? {
+    if let current { return ScrubBookmark(current.place, at: current.reached?.position.offset ?? firstOffset) }
+    return recalled ?? waiting.last.map { ScrubBookmark($0, at: .zero) }
+  }
+
+  /// A process may end before it has left a bookmark, so each should have another `firstShare`, from 0 to below 1.
   init(interval: Duration, firstShare: Double = 0) { (self.interval, self.firstShare) = (interval, firstShare) }
+
+  /// Has the first round begin at `bookmark`, or at the replica after it if that one is gone.
+  mutating func resume(at bookmark: ScrubBookmark?) { recalled = bookmark }
 
   /// Returns the replica being scrubbed, or starts with the one that has waited longest.
   mutating func next(among replicas: PartitionMap<some Any>, at now: Instant) -> TopicPartition? {
@@ -46,7 +61,7 @@ struct ScrubSchedule {
       }
     }
     guard passes.isEmpty else { return }
-    let skipped = Int(Double(waiting.count) * firstShare)
+    let skipped = recalled.map { mark in waiting.count { $0 < mark.place } } ?? Int(Double(waiting.count) * firstShare)
     waiting = Array(waiting.suffix(skipped)) + waiting.dropLast(skipped)
   }
 
@@ -59,6 +74,6 @@ struct ScrubSchedule {
   mutating func passed(at now: Instant) {
     guard let current else { return }
     passes[current.place] = now
-    self.current = nil
+    (self.current, recalled) = (nil, nil)
   }
 }

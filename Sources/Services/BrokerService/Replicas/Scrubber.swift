@@ -11,6 +11,9 @@ struct ScrubSettings: Sendable {
   let quota: SharedQuota?
   /// The time between two passes over a replica.
   let interval: Duration
+
+  /// The pause before checking again whether a replica is due, and between two bookmarks.
+  var idlePause: Duration { min(max(interval / 10, .milliseconds(200)), .seconds(60)) }
 }
 
 /// The progress of scrubbing one replica.
@@ -51,8 +54,8 @@ final class Scrubber {
     let count = max(lane.partitions.count, 1)
     return min(settings.interval / (10 * count), .milliseconds(min(max(count / 2, 100), 1000)))
   }
-  /// The pause before checking again whether a replica is due.
-  private var idlePause: Duration { min(max(settings.interval / 10, .milliseconds(200)), .seconds(60)) }
+  /// Where a later process should continue; nil if there is nothing to finish.
+  var bookmark: ScrubBookmark? { schedule.bookmark }
 
   init(_ lane: BrokerLane, _ settings: ScrubSettings) {
     self.lane = lane
@@ -60,10 +63,11 @@ final class Scrubber {
     schedule = ScrubSchedule(interval: settings.interval, firstShare: .random(in: 0..<1))
   }
 
-  /// Starts scrubbing, unless it is disabled.
-  func start() {
+  /// Starts scrubbing where an earlier process left off, unless it is disabled.
+  func start(at bookmark: ScrubBookmark?) {
+    schedule.resume(at: bookmark)
     guard settings.quota != nil else { return }
-    goOn(after: idlePause)
+    goOn(after: settings.idlePause)
   }
 
   /// Stops scrubbing.
@@ -78,12 +82,12 @@ final class Scrubber {
     guard !isStopped else { return }
     for _ in 0..<Self.passedMax {
       guard let place = schedule.next(among: lane.partitions, at: lane.loop.now) else {
-        return goOn(after: idlePause)
+        return goOn(after: settings.idlePause)
       }
       if let partition = lane.replica(of: place), partition.problem == nil, partition.log.state.isUsable,
         !schedule.hasReadEnough,
         let check = partition.log.check(
-          after: schedule.current?.reached, suspect: suspect, bytesMax: Self.pieceBytes)
+          after: schedule.current?.reached, orAt: schedule.firstOffset, suspect: suspect, bytesMax: Self.pieceBytes)
       {
         return perform(check, of: partition)
       }
