@@ -58,8 +58,7 @@ public struct Manifest: Hashable, Sendable {
   /// Encodes the manifest file.
   public func encoded() -> [UInt8] {
     var body: [UInt8] = []
-    body.append(contentsOf: partition.topic.bytes)
-    body.appendBigEndian(partition.partition.rawValue)
+    partition.append(to: &body)
     body.appendBigEndian(logStartOffset.rawValue)
     body.appendBigEndian(checkpointOffset.rawValue)
     let hasWatermark = highWatermark > logStartOffset
@@ -93,8 +92,7 @@ public struct Manifest: Hashable, Sendable {
     let name = LogFile.manifest.name
     let (version, body) = try SealedFile.openEither(bytes, kind: Self.kind, versionMax: Self.version, name: name)
     var reader = BodyReader(body, name: name)
-    guard let topic = UUID128(bytes: try reader.bytes(16)) else { throw reader.fault("it names no topic") }
-    partition = TopicPartition(topic: topic, partition: PartitionIndex(try reader.number(Int32.self)))
+    partition = try TopicPartition(from: &reader)
     logStartOffset = Offset(try reader.number(Int64.self))
     checkpointOffset = Offset(try reader.number(Int64.self))
     let flags = try reader.number(UInt8.self)

@@ -1,4 +1,4 @@
-internal import Model
+public import Model
 internal import RecordBatch
 
 /// The format of Newswire's own files: a header with the kind, version, length and checksum, followed by the body.
@@ -134,5 +134,22 @@ public struct BodyReader {
   /// An error that reports `finding` at the current position.
   public func fault(_ finding: String) -> LogFailure {
     .damaged(file: name, position: SealedFile.headBytes + position, finding: finding)
+  }
+}
+
+extension TopicPartition {
+  /// The bytes that `append(to:)` adds.
+  public static let encodedBytes = 20
+
+  /// Reads what `append(to:)` wrote.
+  public init(from reader: inout BodyReader) throws(LogFailure) {
+    guard let topic = UUID128(bytes: try reader.bytes(16)) else { throw reader.fault("it names no topic") }
+    self.init(topic: topic, partition: PartitionIndex(try reader.number(Int32.self)))
+  }
+
+  /// Appends the topic (16 bytes) and the partition (i32, big-endian).
+  public func append(to body: inout [UInt8]) {
+    body += topic.bytes
+    body.appendBigEndian(partition.rawValue)
   }
 }

@@ -1,5 +1,4 @@
 internal import Model
-internal import RecordBatch
 internal import SegmentedLog
 internal import Synchronization
 
@@ -59,11 +58,8 @@ final class ReplicaList: Sendable {
   /// For each replica, its topic (16 bytes) and partition (i32, big-endian).
   private static func encode(_ replicas: Set<TopicPartition>) -> [UInt8] {
     var body: [UInt8] = []
-    body.reserveCapacity(replicas.count * 20)
-    for replica in replicas.sorted() {
-      body += replica.topic.bytes
-      body.appendBigEndian(replica.partition.rawValue)
-    }
+    body.reserveCapacity(replicas.count * TopicPartition.encodedBytes)
+    for replica in replicas.sorted() { replica.append(to: &body) }
     return SealedFile.sealTwice(kind: kind, version: 1, body: body)
   }
 
@@ -71,10 +67,7 @@ final class ReplicaList: Sendable {
     let (_, body) = try SealedFile.openEither(bytes, kind: kind, versionMax: 1, name: name)
     var reader = BodyReader(body, name: name)
     var replicas: [TopicPartition] = []
-    for _ in 0..<body.count / 20 {
-      guard let topic = UUID128(bytes: try reader.bytes(16)) else { continue }
-      replicas.append(TopicPartition(topic: topic, partition: PartitionIndex(try reader.number(Int32.self))))
-    }
+    for _ in 0..<body.count / TopicPartition.encodedBytes { replicas.append(try TopicPartition(from: &reader)) }
     return replicas
   }
 }

@@ -24,8 +24,7 @@ extension LogFolder {
   public func keep(_ bookmarks: [ScrubBookmark]) throws(LogFailure) {
     var body: [UInt8] = []
     for bookmark in bookmarks {
-      body += bookmark.place.topic.bytes
-      body.appendBigEndian(bookmark.place.partition.rawValue)
+      bookmark.place.append(to: &body)
       body.appendBigEndian(bookmark.offset.rawValue)
     }
     let sealed = SealedFile.seal(kind: Self.bookmarksKind, version: 1, body: body)
@@ -38,9 +37,8 @@ extension LogFolder {
     let (_, body) = try SealedFile.open(bytes, kind: Self.bookmarksKind, versionMax: 1, name: name)
     var reader = BodyReader(body, name: name)
     var bookmarks: [ScrubBookmark] = []
-    for _ in 0..<body.count / 28 {
-      guard let topic = UUID128(bytes: try reader.bytes(16)) else { return [] }
-      let place = TopicPartition(topic: topic, partition: PartitionIndex(try reader.number(Int32.self)))
+    for _ in 0..<body.count / (TopicPartition.encodedBytes + MemoryLayout<Int64>.size) {
+      let place = try TopicPartition(from: &reader)
       bookmarks.append(ScrubBookmark(place, at: Offset(try reader.number(Int64.self))))
     }
     return bookmarks
