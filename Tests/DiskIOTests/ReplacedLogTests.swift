@@ -211,6 +211,20 @@ struct ReplacedLogTests {
     #expect(try bench.folder().isLeftOpen)
   }
 
+  @Test("a folder knows again who used it last after a file that was too long has been written anew")
+  func overlongUse() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    try bench.folder().release()
+    try Data(count: 4096).write(to: URL(fileURLWithPath: "\(bench.path)/used-by"))
+    let folder = try bench.folder()
+    try folder.confirm(UUID128(high: 0, low: 1), epoch: 7)
+    try folder.closedAll()
+    folder.release()
+    let again = try bench.folder()
+    #expect(again.use.epoch == 7 && !again.isLeftOpen)
+  }
+
   @Test("a folder with replicas counts as left open if nothing says who used it last")
   func missingUse() async throws {
     let bench = try Workbench()

@@ -13,6 +13,7 @@ struct FuzzTarget: Sendable {
     FuzzTarget(name: "compression", run: fuzzCompression, seeds: compressionSeeds),
     FuzzTarget(name: "log-folder", run: fuzzLogFolder, seeds: logFolderSeeds),
     FuzzTarget(name: "journal", run: fuzzJournal, seeds: journalSeeds),
+    FuzzTarget(name: "disk-folder", run: fuzzDiskFolder, seeds: diskFolderSeeds),
     FuzzTarget(name: "http2", run: fuzzHTTP2, seeds: http2Seeds),
     FuzzTarget(name: "calls", run: fuzzCalls, seeds: callSeeds),
     FuzzTarget(name: "headers", run: fuzzHeaders, seeds: headerSeeds),

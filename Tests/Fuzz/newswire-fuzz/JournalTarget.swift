@@ -9,12 +9,7 @@ import SegmentedLog
 /// them again must give the same bytes.
 func fuzzJournal(_ bytes: UnsafeRawBufferPointer) {
   var input = Array(bytes)
-  input.withUnsafeMutableBytes { input in
-    guard input.count >= 16 else { return }
-    let length = Int(UnsafeRawBufferPointer(input).bigEndian(UInt32.self, at: 12))
-    guard length > 8, length <= input.count else { return }
-    input.storeBigEndian(CRC32C.checksum(of: UnsafeRawBufferPointer(rebasing: input[8..<length])), at: 4)
-  }
+  mendJournalGroup(&input)
   input.withUnsafeBytes { input in
     guard let group = JournalGroup(input) else { return }
     let slices = group.pieces.map { ByteSlice(Array(input[$0.bytes])) }
@@ -31,18 +26,33 @@ func fuzzJournal(_ bytes: UnsafeRawBufferPointer) {
   }
 }
 
+/// Corrects the checksum of a group.
+func mendJournalGroup(_ input: inout [UInt8]) {
+  input.withUnsafeMutableBytes { input in
+    guard input.count >= 16 else { return }
+    let length = Int(UnsafeRawBufferPointer(input).bigEndian(UInt32.self, at: 12))
+    guard length > 8, length <= input.count else { return }
+    input.storeBigEndian(CRC32C.checksum(of: UnsafeRawBufferPointer(rebasing: input[8..<length])), at: 4)
+  }
+}
+
 private func laid(_ pieces: [JournalPiece], epoch: UInt64) -> [UInt8] {
   var bytes = [UInt8](repeating: 0, count: JournalGroup.size(of: pieces))
   bytes.withUnsafeMutableBytes { JournalGroup.lay(pieces, epoch: epoch, in: $0) }
   return bytes
 }
 
-func journalSeeds() throws -> [[UInt8]] {
+/// A group with a piece of 19 bytes for each position.
+func sampleJournalGroup(of place: JournalPlace, at positions: [Int]) -> [UInt8] {
   let slice = ByteSlice(Array("some bytes of a log".utf8))
   var parts = WriteParts()
   parts.append(slice)
+  let pieces = positions.map { JournalPiece(place: place, position: $0, bytes: parts) }
+  return withExtendedLifetime(slice) { laid(pieces, epoch: 7) }
+}
+
+func journalSeeds() throws -> [[UInt8]] {
   let partition = TopicPartition(topic: UUID128(high: 1, low: 2), partition: PartitionIndex(3))
   let place = JournalPlace(partition: partition, segment: SegmentID(Offset(4), cleaning: 5))
-  let piece = JournalPiece(place: place, position: 6, bytes: parts)
-  return withExtendedLifetime(slice) { [[], [piece], [piece, piece]].map { laid($0, epoch: 7) } }
+  return [[], [6], [6, 6]].map { sampleJournalGroup(of: place, at: $0) }
 }

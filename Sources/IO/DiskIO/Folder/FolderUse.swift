@@ -96,12 +96,14 @@ extension LogFolder {
     change(&next)
     guard next != use else { return }
     let file = path + "/" + FolderUse.fileName
-    let isNew = try SystemCalls.size(file) == nil
+    let (bytes, sizeBefore) = (next.bytes, try SystemCalls.size(file))
     let descriptor = try SystemCalls.open(file, flags: O_CREAT)
     defer { close(descriptor) }
-    try SystemCalls.write(descriptor, next.bytes, at: 0, file: file)
+    try SystemCalls.write(descriptor, bytes, at: 0, file: file)
+    // What is left of a damaged file would keep it unreadable for good.
+    if let sizeBefore, sizeBefore > bytes.count { try SystemCalls.cut(descriptor, to: bytes.count, file: file) }
     try SystemCalls.syncData(descriptor, file: file)
-    if isNew { try SystemCalls.syncFolder(path) }
+    if sizeBefore == nil { try SystemCalls.syncFolder(path) }
     setUse(next)
   }
 }
