@@ -31,7 +31,7 @@ func fuzzDiskFolder(_ bytes: UnsafeRawBufferPointer) {
       try addReplica(to: path)
       guard let folder = try openUnlessRefused(path) else { return }
       guard try !SystemCalls.names(in: path).contains(where: { $0.hasPrefix(JournalReplay.prefix) }),
-        let size = try SystemCalls.size(records.path(in: path)), size <= bytes.count
+        let size = try SystemCalls.size(records.path(in: path)), size <= files.values.map(journaledBytes).reduce(0, +)
       else { fatalError("the journals have not been replayed, or have left a hole") }
       try checkThatItRemembers(folder)
     }
@@ -56,6 +56,14 @@ private func journalGroup(_ part: [UInt8]) -> (options: UInt8, bytes: [UInt8])? 
   group += repeatElement(0, count: JournalGroup.blockBytes - 1 - (group.count - 1) % JournalGroup.blockBytes)
   if options & 2 == 0 { mendJournalGroup(&group) }
   return (options, group)
+}
+
+/// The size of all pieces in a file. A log that is longer has a hole.
+private func journaledBytes(in file: [UInt8]) -> Int {
+  let groups = file.withUnsafeBytes { file in
+    stride(from: 0, to: file.count, by: JournalGroup.blockBytes).compactMap { JournalGroup(file.part($0..<file.count)) }
+  }
+  return groups.flatMap(\.pieces).reduce(0) { $0 + $1.bytes.count }
 }
 
 private func openUnlessRefused(_ path: String) throws(LogFailure) -> LogFolder? {
@@ -100,7 +108,7 @@ private func withDiskFolder<Outcome>(_ body: (String) throws(LogFailure) -> Outc
   return outcome
 }
 
-/// A folder that is in use, with its files as they are and to be sealed, without journals and with two.
+/// A folder that is in use, with its files as they are and to be sealed, and with more and more of its journals.
 func diskFolderSeeds() throws -> [[UInt8]] {
   let files = try withDiskFolder { (path) throws(LogFailure) in
     let folder = try openFolder(path)
@@ -123,5 +131,5 @@ func diskFolderSeeds() throws -> [[UInt8]] {
     [UInt8(file)] + sampleJournalGroup(of: records, at: [position]).prefix(128)
   }
   let forms = [files.map { [0] + $0 }, unsealed.map { [1] + $0 }, unsealed.map { [2] + $0 }]
-  return forms.flatMap { [Parts.joined($0), Parts.joined($0 + groups)] }
+  return forms.flatMap { form in (0...groups.count).map { Parts.joined(form + groups.prefix($0)) } }
 }
