@@ -238,13 +238,20 @@ def test_forwarded_writes_count_towards_the_budget_although_a_node_sends_them(tm
 @contextlib.contextmanager
 def waiting_for_leaders(folder, count):
     """Yields a cluster whose topic has `count` partitions and no leader, and a call that has a write for most of them."""
+
+    def arrived():
+        return cluster.metric("newswire_broker_produce_requests_total")
+
     with Cluster(folder, "--brokers", "2", "--no-restart") as cluster:
+        # Its writes are counted too, and would be taken for the call's arrival.
+        os.kill(cluster.pid("group-coordinator-1"), signal.SIGKILL)
         until("two brokers", lambda: len(active(cluster)) == 2)
         cluster.create_topic("t", count, on=[2])
         os.kill(cluster.pid("broker-2"), signal.SIGKILL)
         until("no leader", lambda: not partitions(cluster, "t")[0].HasField("leader_id"))
+        before = arrived()
         call = cluster.broker(1).Produce.future(keyed("t", count * 5), timeout=60)
-        until("its arrival", lambda: cluster.metric("newswire_broker_produce_requests_total") > 0)
+        until("its arrival", lambda: arrived() > before)
         yield cluster, call
 
 
