@@ -52,8 +52,8 @@ private func sealedFile(_ part: [UInt8]) -> [UInt8]? {
 /// The first byte's bits select the journal's file, and leave the checksum as it is. The rest is padded to whole blocks.
 private func journalGroup(_ part: [UInt8]) -> (options: UInt8, bytes: [UInt8])? {
   guard let options = part.first else { return nil }
-  var group = Array(part.dropFirst())
-  group += repeatElement(0, count: JournalGroup.blockBytes - 1 - (group.count - 1) % JournalGroup.blockBytes)
+  // An empty group takes a block too.
+  var group = SystemCalls.wholeBlocks(part.count > 1 ? Array(part.dropFirst()) : [0])
   if options & 2 == 0 { mendJournalGroup(&group) }
   return (options, group)
 }
