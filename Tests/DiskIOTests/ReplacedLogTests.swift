@@ -211,13 +211,16 @@ struct ReplacedLogTests {
     #expect(try bench.folder().isLeftOpen)
   }
 
-  @Test("a folder knows again who used it last after a file that was too long has been written anew")
-  func overlongUse() throws {
+  @Test(
+    "a folder knows again who used it last after a file that was too long has been written anew",
+    arguments: [4096, 4097])
+  func overlongUse(size: Int) throws {
     let bench = try Workbench()
     defer { bench.stop() }
     try bench.folder().release()
-    try Data(count: 4096).write(to: URL(fileURLWithPath: "\(bench.path)/used-by"))
+    try Data(count: size).write(to: URL(fileURLWithPath: "\(bench.path)/used-by"))
     let folder = try bench.folder()
+    #expect(folder.isLeftOpen)
     try folder.confirm(UUID128(high: 0, low: 1), epoch: 7)
     try folder.closedAll()
     folder.release()

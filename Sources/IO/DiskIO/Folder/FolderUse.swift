@@ -55,6 +55,16 @@ public struct FolderUse: Hashable, Sendable {
     return SealedFile.sealTwice(kind: Self.kind, version: 2, body: body)
   }
 
+  /// Reads the file of the folder at `path`. Nil if there is none, and `unknown` if it is invalid.
+  static func read(in path: String) throws(LogFailure) -> FolderUse? {
+    do {
+      return try SystemCalls.contents(path + "/" + fileName, bytesMax: 4096).map { FolderUse(decoding: $0) ?? unknown }
+    } catch {
+      guard case .damaged = error else { throw error }
+      return unknown
+    }
+  }
+
   /// Decodes the file. Nil if it is invalid, for instance after a crash during its creation.
   init?(decoding bytes: [UInt8]) {
     guard let (version, body) = try? SealedFile.openEither(bytes, kind: Self.kind, versionMax: 2, name: Self.fileName)

@@ -92,9 +92,9 @@ public final class LogFolder: Sendable {
     cache = FileCache(
       on: FileSystem(of: path), filesMax: max(openFilesMax ?? SystemCalls.descriptorsMax() * 2 / 3 / folderCount, 8))
     lock = try FolderLock(path)
-    let used = try SystemCalls.contents(path + "/" + FolderUse.fileName, bytesMax: 4096)
+    let used = try FolderUse.read(in: path)
     let isUnused = used == nil ? try Self.partitions(in: path).isEmpty : false
-    lastUse = Mutex(isUnused ? FolderUse() : used.flatMap { FolderUse(decoding: $0) } ?? .unknown)
+    lastUse = Mutex(isUnused ? FolderUse() : used ?? .unknown)
     let name = path + "/" + Self.identityName
     if let bytes = try SystemCalls.contents(name, bytesMax: 4096) {
       let identity = try Self.decode(bytes, name)
