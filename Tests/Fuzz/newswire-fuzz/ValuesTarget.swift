@@ -1,9 +1,10 @@
 import Model
 
+@testable import BrokerService
 @testable import Configuration
 
-/// Interprets bytes as text values: sizes, durations, addresses, names, topic settings or command lines, selected by
-/// the first byte. A valid value must survive formatting and parsing.
+/// Interprets bytes as text values: sizes, durations, addresses, names and page tokens, topic settings or command
+/// lines, selected by the first byte. A valid value must survive formatting and parsing.
 func fuzzValues(_ bytes: UnsafeRawBufferPointer) {
   guard let (number, rest) = choice(bytes) else { return }
   let text = String(decoding: rest, as: UTF8.self)
@@ -18,6 +19,7 @@ func fuzzValues(_ bytes: UnsafeRawBufferPointer) {
   case 4:
     checkSame("uuid", text, parse: { UUID128($0) }, write: \.description)
     _ = (try? TopicName(text))?.isInternal
+    checkSame("page token", text, parse: { try? PagePosition.parse($0) }, write: \.token)
   case 5: checkTopicConfiguration(text)
   default: checkCommandLine(text)
   }
@@ -77,7 +79,7 @@ func valueSeeds() -> [[UInt8]] {
     (0, ["128KiB", "3", "5TB"]), (1, ["5ms", "90d", "2w", "0", "7ns"]),
     (2, ["[::1]:1", "a-b.c:65535", "a:1,b:2", "k=v"]),
     (3, ["newswire://c/broker/3", "newswire://c/client/me@x"]),
-    (4, ["0000000a-000b-000c-000d-00000000000e", "orders"]),
+    (4, ["0000000a-000b-000c-000d-00000000000e", "orders", "17 orders"]),
     (
       5,
       ["retention.ms=-1\ncleanup.policy=compact, delete\nmin.insync.replicas=majority\nmin.cleanable.dirty.ratio=0.5"]

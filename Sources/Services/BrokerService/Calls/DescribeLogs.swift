@@ -18,7 +18,7 @@ extension BrokerCalls {
   func describeLogs(_ request: API.DescribeLogsRequest, _ context: CallContext) async throws -> API.DescribeLogsResponse
   {
     let size = try pageSize(request.pageSize, max: Self.pageMax)
-    let start = try LogPosition.parse(request.pageToken)
+    let start = try PagePosition.parse(request.pageToken)
     let wanted = try wantedPartitions(request.topics)
     let summed = try request.checksum.map { try RangeChecksum($0, wanted) }
     let share = try budget.admit(wanted?.count ?? metrics.replicas.value, .description, of: context)
@@ -27,7 +27,7 @@ extension BrokerCalls {
     let held = await lanes.onAll { lane, completion in
       completion(wanted.map { Array($0).filter(lane.holds) } ?? lane.places)
     }
-    let next = LogPosition.first(size + 1, of: held.joined(), after: start, namedBy: view.image)
+    let next = PagePosition.first(size + 1, of: held.joined(), after: start, namedBy: view.image)
     let described = await descriptions(of: next.prefix(size).map(\.place), includesSegments: request.includeSegments)
     var segmentsCount = 0
     let page = next.prefix(size).prefix { log in
@@ -72,34 +72,34 @@ extension BrokerCalls {
 }
 
 /// Where a log comes in the pages of `DescribeLogs`, which are ordered by topic name and partition.
-private struct LogPosition {
+struct PagePosition: Equatable {
   let topic: String
   let partition: Int32
 
   var token: String { "\(partition) \(topic)" }
 
   /// The position that a page token names; without a token, one before all logs.
-  static func parse(_ token: String) throws(Refusal) -> LogPosition {
-    guard !token.isEmpty else { return LogPosition(topic: "", partition: -1) }
+  static func parse(_ token: String) throws(Refusal) -> PagePosition {
+    guard !token.isEmpty else { return PagePosition(topic: "", partition: -1) }
     let parts = token.split(separator: " ", maxSplits: 1, omittingEmptySubsequences: false)
     guard parts.count == 2, let partition = Int32(parts[0]) else {
       throw Refusal(.invalidRequest, "page_token is invalid", field: "page_token")
     }
-    return LogPosition(topic: String(parts[1]), partition: partition)
+    return PagePosition(topic: String(parts[1]), partition: partition)
   }
 
   /// The first `count` of `places` after `start`, in order. Logs whose topic has just been deleted have no name.
   static func first(
-    _ count: Int, of places: some Sequence<TopicPartition>, after start: LogPosition, namedBy image: MetadataImage
-  ) -> [(position: LogPosition, place: TopicPartition)] {
+    _ count: Int, of places: some Sequence<TopicPartition>, after start: PagePosition, namedBy image: MetadataImage
+  ) -> [(position: PagePosition, place: TopicPartition)] {
     let topics = Dictionary(grouping: places, by: \.topic)
       .map { (name: image.topic($0.key)?.name.description ?? "", places: $0.value) }
       .filter { $0.name >= start.topic }
-    var found: [(position: LogPosition, place: TopicPartition)] = []
+    var found: [(position: PagePosition, place: TopicPartition)] = []
     for (name, places) in topics.sorted(by: { $0.name < $1.name }) where found.count < count {
       let later = name == start.topic ? places.filter { $0.partition.rawValue > start.partition } : places
       found += later.sorted().prefix(count - found.count).map {
-        (LogPosition(topic: name, partition: $0.partition.rawValue), $0)
+        (PagePosition(topic: name, partition: $0.partition.rawValue), $0)
       }
     }
     return found
