@@ -381,6 +381,18 @@ struct DamageTests {
     }
   }
 
+  @Test("a manifest whose last segment has bytes but no offsets is refused, as the next one would take its name")
+  func bytesWithoutOffsets() throws {
+    let (host, _) = try killed()
+    var manifest = try Manifest(decoding: host.disk.files["manifest"]!.current)
+    var last = manifest.segments.removeLast()
+    (last.id, last.sizeInBytes) = (SegmentID(manifest.checkpointOffset), 0)
+    manifest.segments.append(last)
+    #expect(try Manifest(decoding: manifest.encoded()) == manifest)
+    manifest.segments[manifest.segments.count - 1].sizeInBytes = 1
+    #expect(throws: LogFailure.self) { try Manifest(decoding: manifest.encoded()) }
+  }
+
   @Test("a manifest with a right checksum and any content never traps", arguments: 0..<20)
   func forgedManifest(seed: UInt64) throws {
     var random = Seeded(seed)

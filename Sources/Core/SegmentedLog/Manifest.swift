@@ -135,6 +135,7 @@ public struct Manifest: Hashable, Sendable {
     return zip(segments, segments.dropFirst()).allSatisfy { $0.base < $1.base }
       && first.base <= logStartOffset && logStartOffset <= highWatermark && highWatermark <= checkpointOffset
       && last.base <= checkpointOffset && checkpointOffset - last.base <= Int64(Int32.max)
+      && (last.sizeInBytes == 0 || last.base < checkpointOffset)
       && segments.allSatisfy { $0.sizeInBytes <= Int(Int32.max) }
       && cleaned.cleanedEnd >= .zero && cleaned.cleanedEnd <= cleaned.comparedEnd
       && cleaned.tombstonesRemovedEnd >= .zero && cleaned.tombstonesRemovedEnd <= cleaned.comparedEnd
