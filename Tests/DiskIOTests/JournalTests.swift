@@ -109,9 +109,9 @@ struct JournalTests {
     defer { bench.stop() }
     let logs = try await open(2, in: bench.folder(), on: bench)
     let folder = "\(bench.path)/\(Workbench.partition(0))/"
-    _ = try await logs[0].append([batch()])
     try await until("a rest within a second of a write") {
-      _ = try await logs[1].append([batch()])
+      // An attempt that came too late has closed the file.
+      for log in logs { _ = try await log.append([batch()]) }
       return try await logs[0].get { $0.rest() }
     }
     #expect(try openFilesCount(below: folder) > 0)
