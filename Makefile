@@ -216,6 +216,10 @@ optimized-tests: deps ## run the Swift tests in a release build, to find what th
 fuzz: deps ## fuzz every decoder at the border (MINUTES=N in all, or TARGET=NAME alone)
 	@Tests/Fuzz/run $(or $(MINUTES),17) $(TARGET)
 
+.PHONY: fuzz-coverage
+fuzz-coverage: deps ## count the lines of each decoder that the fuzzers' corpus reaches (TARGET=NAME lists the others)
+	@Tests/Fuzz/coverage $(TARGET)
+
 .PHONY: docs
 docs: deps ## write the documentation of all modules as a web site
 	@docs/build

@@ -188,7 +188,7 @@ let fuzzing: [Target] =
       dependencies: [
         "Model", "Bytes", "RecordBatch", "SegmentedLog", "DiskIO", "ClusterMetadata", "Group", "CMessages", "Messages",
         "Compression", "Runtime", "Configuration", "Transport", "Node", "GroupCoordinatorService", "Partition",
-        "BrokerService", "NewswireClient", "NewswireCommands", "Certificates",
+        "BrokerService", "NewswireClient", "NewswireCommands", "Certificates", "COpenSSL",
       ],
       path: "Tests/Fuzz/newswire-fuzz", swiftSettings: swiftSettings)
   ]

@@ -36,7 +36,10 @@ private let router: Router = {
   router.authorize = { context in
     context.metadata.first("fuzz-refused").map { Status(.permissionDenied, $0) }
   }
-  router.unary(NewswireV1.Broker.produce) { _, call in call.reply(NewswireV1.ProduceResponse()) }
+  router.unary(NewswireV1.Broker.produce) { _, call in
+    call.isResponseCompressed = true
+    call.reply(NewswireV1.ProduceResponse())
+  }
   router.unary(NewswireV1.Metadata.describeTopics) { request, call in
     call.isResponseCompressed = true
     call.initialMetadata.add("topics", "\(request)")
@@ -131,6 +134,7 @@ func callSeeds() throws -> [[UInt8]] {
   let reflection = ":path:\(GrpcReflectionV1.ServerReflection.serverReflectionInfo.path)\n"
   return [
     seed("grpc-timeout:10S\nx-bin:AQI=\nkey:value\n\n", framed(NewswireV1.ProduceRequest().serialized)),
+    seed("grpc-accept-encoding:identity, gzip\n\n", framed(NewswireV1.ProduceRequest().serialized)),
     seed(":path:\(NewswireV1.Metadata.describeTopics.path)\ngrpc-accept-encoding:gzip\n\n", framed(describe)),
     seed(reflection + "\n", framed(reflect) + framed(reflect)),
     seed(

@@ -20,7 +20,10 @@ func fuzzCompaction(_ bytes: UnsafeRawBufferPointer) {
     for range in (try? RecordBatchSequence.split(all, countMax: 200)) ?? [] { log.append(Array(all[range])) }
   }
   let before = log.lastValues()
-  log.clean(keyBytesMax: number % 2 == 0 ? 1 << 16 : 400)
+  // The second time, the tombstones have expired.
+  for hour in Int64(0)...1 {
+    log.clean(keyBytesMax: number % 2 == 0 ? 1 << 16 : 400, at: Timestamp(Int64.max / 4 + hour * 3_600_000))
+  }
   guard log.lastValues() == before else { fatalError("a key has lost its last value") }
   log.reopen()
   guard log.lastValues() == before else { fatalError("a key has lost its last value after a start") }
@@ -70,7 +73,7 @@ private struct CompactedLog {
     storage.folder.perform(effects, of: &log, batch: batch)
   }
 
-  /// The latest value of each key, without deleted keys.
+  /// The latest value of each key, without deleted keys. Those of transactions, which no partition takes yet, do not count.
   func lastValues() -> [[UInt8]: [UInt8]] {
     var values: [[UInt8]: [UInt8]] = [:]
     for segment in log.segments {
@@ -79,7 +82,7 @@ private struct CompactedLog {
         var batches = RecordBatchSequence(all)
         while let batch = try? batches.next() {
           try? batch.forEachRecord(decompressor: decompressRecords) { record, block in
-            guard let key = record.key, !batch.header.attributes.isControl else { return }
+            guard let key = record.key, !BatchCleaning.isLeftAlone(batch.header) else { return }
             values[Array(block[key])] = record.value.map { Array(block[$0]) }
           }
         }
@@ -88,8 +91,7 @@ private struct CompactedLog {
     return values
   }
 
-  mutating func clean(keyBytesMax: Int) {
-    let now = Timestamp(Int64.max / 4)
+  mutating func clean(keyBytesMax: Int, at now: Timestamp) {
     var effects: [LogEffect] = []
     log.rollForCompaction(now: now, into: &effects)
     storage.folder.perform(effects, of: &log)
@@ -141,7 +143,11 @@ func compactionSeeds() throws -> [[UInt8]] {
       builder.append(
         key: [key], value: mark ? nil : Array(repeating: key, count: 60), timestamp: Timestamp(1000 + Int64(index)))
     }
-    return try builder.build(codec: codec, compressor: compressRecords)
+    let producers = [nil, ProducerID(7), ProducerID(ofWriter: 3)]
+    let producer = producers[keys.count % 3].map {
+      ProducerStamp(id: $0, epoch: ProducerEpoch(0), baseSequence: Int32(keys[0]))
+    }
+    return try builder.build(codec: codec, producer: producer, compressor: compressRecords)
   }
   var seeds: [[UInt8]] = []
   for codec in CompressionCodec.allCases {

@@ -1,4 +1,5 @@
 import Bytes
+import Glibc
 import NewswireClient
 
 import enum Model.Base64
@@ -8,16 +9,18 @@ import enum Model.Base64
 private let lines = LineRecords(
   topic: "t", partition: nil, format: .json, keySeparator: nil, headers: [Header("from", Array("line".utf8))])
 
-/// Interprets bytes as command line input: a JSON record, a line with a key, a time or base64.
+/// Interprets bytes as command line input: a JSON record, a line with a key, a time, base64, a file of lines, or an earlier report of `newswire bench`.
 ///
 /// A valid record is printed as `newswire consume` does, and must be parsed as the same record again.
 func fuzzLines(_ bytes: UnsafeRawBufferPointer) {
   guard let (number, rest) = choice(bytes) else { return }
-  switch number % 4 {
+  switch number % 6 {
   case 0: checkJSON(rest)
   case 1: checkRecord(rest)
   case 2: checkBase64(rest)
-  default: checkText(rest)
+  case 3: checkText(rest)
+  case 4: checkLines(rest)
+  default: checkReport(rest)
   }
 }
 
@@ -61,6 +64,35 @@ private func checkText(_ rest: UnsafeRawBufferPointer) {
   }
 }
 
+/// Every line must be returned as it is, up to the first one that is too long.
+private func checkLines(_ bytes: UnsafeRawBufferPointer) {
+  let lineBytesMax = 100
+  guard let file = tmpfile(), write(fileno(file), bytes.baseAddress, bytes.count) == bytes.count else {
+    fatalError("cannot write a temporary file")
+  }
+  defer { fclose(file) }
+  lseek(fileno(file), 0, SEEK_SET)
+  var expected = Array(bytes).split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+  if expected.last?.isEmpty == true { expected.removeLast() }
+  let reader = LineReader(descriptor: fileno(file), lineBytesMax: lineBytesMax, bufferBytes: 16)
+  var found: [ArraySlice<UInt8>] = []
+  while let line = try? reader.next() { found.append(ArraySlice(line)) }
+  guard found.elementsEqual(expected.prefix { $0.count <= lineBytesMax }) else { fatalError("other lines are read") }
+}
+
+private let report = BenchReport(
+  command: "newswire bench produce", moment: 0,
+  machine: Machine(cores: 2, processor: "p", memoryMegabytes: 1000, system: "Linux", load: 0.5),
+  settings: [.init(name: "batch_bytes", value: .integer(4096))],
+  results: [BenchResult(name: "produce", records: 1000, bytes: 1_000_000, seconds: 1)])
+
+private func checkReport(_ bytes: UnsafeRawBufferPointer) {
+  guard let earlier = try? JSON(bytes), case .array(let results)? = earlier["results"] else { return }
+  let comparison = Comparison(report, earlier, results)
+  guard !comparison.text.isEmpty, (try? Array(comparison.json.text.utf8).withUnsafeBytes({ try JSON($0) })) != nil
+  else { fatalError("a comparison cannot be printed") }
+}
+
 func lineSeeds() -> [[UInt8]] {
   let record = """
     {"topic":"t","partition":0,"offset":5,"timestamp_ms":1700000000000,"key":"k","value_base64":"AP8=",\
@@ -70,6 +102,7 @@ func lineSeeds() -> [[UInt8]] {
     (0, [#"{"a":[1,-2.5e3,true,null,"x\"\\"],"b":{}}"#, "[[[[[]]]]]", "-0", "9223372036854775807", "1e400"]),
     (1, [record, #"{"value":"v"}"#, #"{"key":null,"value":null,"headers":null}"#]),
     (2, ["AQI=", "newswire", "AQ"]), (3, ["2026-07-01T12:00:00.250Z", "2026-07-01", "k::v::w", "9999-12-31 23:59"]),
+    (4, ["one\n\na line that is longer than the buffer\nlast"]), (5, [report.json().text]),
   ]
   return texts.flatMap { kind, texts in texts.map { [kind] + Array($0.utf8) } }
 }

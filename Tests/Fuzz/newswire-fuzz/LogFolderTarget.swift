@@ -1,4 +1,3 @@
-import Compression
 import Model
 
 @testable import RecordBatch
@@ -24,23 +23,35 @@ private let configuration = LogConfiguration(segmentBytesMax: 4096, indexInterva
 /// Interprets bytes as a log's folder: the manifest's body, then records, offset index and time index of each segment,
 /// then the body of the file of epochs.
 ///
-/// A folder that opens must open again unchanged, accept a batch, find all its records, and be truncatable anywhere.
+/// Only intact batches may be salvaged from it. If it opens, it must open again unchanged, accept a batch, find all its
+/// records, and be truncatable at both ends.
 func fuzzLogFolder(_ bytes: UnsafeRawBufferPointer) {
   guard let (number, rest) = choice(bytes) else { return }
   let (folder, partition) = folder(Shape(rawValue: number), Parts(rest))
   let recovery = Recovery(partition: partition, configuration: configuration, now: Timestamp(0))
+  salvage(from: folder)
   guard let opened = try? recovery.perform(on: folder) else { return }
   var log = OpenLog(log: opened.log, folder: folder)
   log.folder.perform(opened.repairs, of: &log.log)
   log.reopen(recovery)
   log.read()
+  log.scrub()
+  log.log.rest()
   log.append()
   log.reopen(recovery)
   log.read()
   log.rebuildIndexes()
-  log.cut(to: log.log.logStartOffset + (log.log.logEndOffset - log.log.logStartOffset) / 2)
+  log.cut(to: log.middle)
+  log.deleteRecords(before: log.middle)
   log.reopen(recovery)
   log.read()
+}
+
+private func salvage(from folder: MemoryFolder) {
+  for (offset, epoch) in [(Offset(7), LeaderEpoch(0)), (Offset(84), LeaderEpoch(1)), (Offset(228), LeaderEpoch(2))] {
+    guard let batch = try? folder.salvage(batchAt: offset, writtenIn: epoch) else { continue }
+    guard endOfIntactBatches(batch[...], from: offset) != nil else { fatalError("no batch is salvaged at \(offset)") }
+  }
 }
 
 private func folder(_ shape: Shape, _ input: Parts) -> (MemoryFolder, TopicPartition) {
@@ -82,103 +93,6 @@ func mendBatches(_ records: inout [UInt8]) {
   }
 }
 
-/// An open log and its folder.
-private struct OpenLog {
-  var log: SegmentedLog
-  var folder: MemoryFolder
-
-  /// Checks that the log opens again unchanged.
-  mutating func reopen(_ recovery: Recovery) {
-    let again: RecoveredLog
-    do { again = try recovery.perform(on: folder) } catch {
-      fatalError("what was opened does not open again: \(error)")
-    }
-    guard again.log.end == log.end, again.log.logStartOffset == log.logStartOffset, again.log.epochs == log.epochs,
-      again.report.cutBytes == 0
-    else { fatalError("what was opened is another log when it is opened again: \(log) \(again)") }
-    log = again.log
-    folder.perform(again.repairs, of: &log)
-  }
-
-  /// Reads from start to end and looks up times. The only permitted error is damage.
-  func read() {
-    let limit = log.writtenEnd.offset
-    var offset = log.logStartOffset
-    var reads = 0
-    while offset < limit, reads < 100 {
-      guard let found = find(offset, limit) else { break }
-      guard found.start.offset <= offset, found.nextOffset > offset, found.nextOffset <= limit else {
-        fatalError("asked for \(offset), found \(found)")
-      }
-      check(found)
-      offset = found.nextOffset
-      reads += 1
-    }
-    for time in [Int64.min, 0, 1_700_000_000_003, .max] {
-      _ = try? log.timeLookup(Timestamp(time), below: limit)?.perform(on: folder, decompressor: decompressRecords)
-    }
-  }
-
-  private func find(_ offset: Offset, _ limit: Offset) -> FoundBatches? {
-    switch log.read(from: offset, bytesMax: 300, below: limit) {
-    case .found(let found): return found
-    case .lookUp(let search):
-      let found = (try? search.perform(on: folder))?.batches
-      if let located = try? search.located(on: folder), (try? located.perform(on: folder))?.batches != found {
-        fatalError("\(offset) is located elsewhere than it is found")
-      }
-      return found
-    case .nothing: return nil
-    case .outOfRange(let range): fatalError("\(offset) is in the log, but not in \(range)")
-    }
-  }
-
-  /// Checks that a read returns whole batches with the right offsets.
-  private func check(_ found: FoundBatches) {
-    var records = folder.files[.records(found.start.segment)] ?? []
-    let end = found.start.position + found.sizeInBytes
-    guard end <= records.count else { fatalError("\(found) is not in \(records.count) bytes") }
-    records = Array(records[found.start.position..<end])
-    let next = records.withUnsafeBytes { bytes in
-      (try? RecordBatchSequence.split(bytes, countMax: .max))?.reduce(found.start.offset as Offset?) { next, range in
-        let batch = try? RecordBatchView(bytes.part(range))
-        guard let batch, batch.header.baseOffset == next, (try? batch.validateChecksum()) != nil else { return nil }
-        return batch.header.nextOffset
-      }
-    }
-    guard next == found.nextOffset else { fatalError("\(found) is no run of batches") }
-  }
-
-  mutating func append() {
-    // Offsets this high do not occur in practice.
-    guard log.logEndOffset < Offset(1 << 60), var batch = try? sampleBatch(3),
-      let header = try? batch.withUnsafeBytes({ try RecordBatchHeader(decoding: $0) })
-    else { return }
-    let epoch = max(log.epochs.latest ?? .zero, .zero)
-    var effects: [LogEffect] = []
-    let place = log.append(header, leaderEpoch: epoch, now: Timestamp(0), sync: true, into: &effects)
-    batch.withUnsafeMutableBytes { RecordBatchStamp.stamp($0, baseOffset: place.offset, leaderEpoch: epoch) }
-    folder.perform(effects, of: &log, batch: batch)
-  }
-
-  mutating func rebuildIndexes() {
-    for id in log.segments.map(\.id) {
-      guard let rebuilt = try? log.indexRebuild(ofSegment: id)?.perform(on: folder) else { continue }
-      var effects: [LogEffect] = []
-      log.installIndexes(rebuilt, into: &effects)
-      folder.perform(effects, of: &log)
-    }
-  }
-
-  mutating func cut(to offset: Offset) {
-    guard let point = try? log.truncationLookup(to: offset).perform(on: folder) else { return }
-    guard point.place.offset <= offset else { fatalError("cut at \(point.place) instead of \(offset)") }
-    var effects: [LogEffect] = []
-    log.truncate(to: point, into: &effects)
-    folder.perform(effects, of: &log)
-  }
-}
-
 /// Folders of various logs: new, with several segments and epochs, closed, killed, without indexes, with a torn tail.
 func logFolderSeeds() throws -> [[UInt8]] {
   let partition = TopicPartition(topic: UUID128(high: 1, low: 2), partition: PartitionIndex(3))
@@ -189,7 +103,7 @@ func logFolderSeeds() throws -> [[UInt8]] {
     var (log, folder) = (created.log, MemoryFolder())
     folder.perform(created.repairs, of: &log)
     for index in 0..<count {
-      var batch = try sampleBatch(3 + index % 3)
+      var batch = try sampleBatch(3 + index % 3, later: Int64(index))
       let header = try batch.withUnsafeBytes { try RecordBatchHeader(decoding: $0) }
       let epoch = LeaderEpoch(Int32(index / 20))
       var effects: [LogEffect] = []

@@ -37,6 +37,9 @@ private func checkFetched(_ bytes: ByteSlice) {
 }
 
 private func check<M: WireMessage>(_ type: M.Type, _ bytes: [UInt8]) {
+  if let start = bytes.withUnsafeBytes(M.head(of:))?.payloadStart, start > bytes.count {
+    fatalError("\(M.messageName): its payload starts outside of it")
+  }
   guard let message = try? M(decoding: bytes) else { return }
   let encoded = message.serialized
   guard let again = try? M(decoding: encoded) else { fatalError("\(M.messageName): refuses its own encoding") }

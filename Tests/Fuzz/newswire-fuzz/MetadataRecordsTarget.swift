@@ -39,7 +39,9 @@ func metadataRecordSeeds() throws -> [[UInt8]] {
   func state(_ epoch: Int32) -> PartitionState {
     PartitionState(
       replicas: [ReplicaPlace(broker: BrokerID(1), folder: id), ReplicaPlace(broker: BrokerID(2), folder: nil)],
-      isr: [BrokerID(1)], eligibleLeaders: [BrokerID(2)], leader: BrokerID(1), leaderEpoch: LeaderEpoch(epoch),
+      isr: [BrokerID(1)], eligibleLeaders: [BrokerID(2)],
+      damaged: [DamagedReplica(broker: BrokerID(2), end: OffsetAndEpoch(lastEpoch: .zero, endOffset: Offset(9)))],
+      leader: BrokerID(1), leaderEpoch: LeaderEpoch(epoch),
       epoch: PartitionEpoch(epoch))
   }
   let owner = GroupShardOwner(
@@ -51,8 +53,9 @@ func metadataRecordSeeds() throws -> [[UInt8]] {
     .brokerRegistered(
       BrokerRegistration(
         id: BrokerID(1), epoch: BrokerEpoch(3), incarnation: id, listeners: listeners, rack: nil, folders: [id],
-        version: "1")),
+        version: "1", absentFolders: [AbsentFolder(id: id, epoch: BrokerEpoch(2), incarnation: id)])),
     .brokerAvailabilityChanged(BrokerID(1), .active),
+    .brokerFoldersChanged(BrokerID(1), FolderFaults(failed: [id], full: [id])),
     .brokerDrainChanged(BrokerID(1), isDraining: true),
     .groupCoordinatorRegistered(
       GroupCoordinatorRegistration(

@@ -68,15 +68,15 @@ private func checkRecords(_ batch: RecordBatchView, isValid: Bool) {
   }
 }
 
-/// A batch of `count` records, some with keys, headers and nulls.
-func sampleBatch(_ count: Int, codec: CompressionCodec = .none) throws -> [UInt8] {
+/// A batch of `count` records, some with keys, headers and nulls. Their times are `later` than usual, in milliseconds.
+func sampleBatch(_ count: Int, codec: CompressionCodec = .none, later: Int64 = 0) throws -> [UInt8] {
   var builder = RecordBatchBuilder()
   for index in 0..<count {
     let number = UInt8(truncatingIfNeeded: index)
     builder.append(
       key: index % 2 == 0 ? [0x6b, number] : nil, value: index % 3 == 2 ? nil : Array(repeating: number, count: index),
       headers: index % 4 == 0 ? [RecordHeader(key: "h", value: nil), RecordHeader(key: "", value: [number])] : [],
-      timestamp: Timestamp(1_700_000_000_000 + Int64(index)))
+      timestamp: Timestamp(1_700_000_000_000 + later + Int64(index)))
   }
   return try builder.build(
     codec: codec, producer: ProducerStamp(id: ProducerID(7), epoch: ProducerEpoch(0), baseSequence: 3)
