@@ -2,6 +2,7 @@ import Bytes
 import Messages
 import Model
 import Partition
+import SegmentedLog
 
 @testable import BrokerService
 @testable import RecordBatch
@@ -73,8 +74,12 @@ func replicationSeeds() throws -> [[UInt8]] {
     topicID: id.bytes, partition: 0, leaderEpoch: 3, logEndOffset: 10, heldOffset: 9, creditBytes: 100)
   let request = NewswireInternalV1.ReplicateRequest(
     brokerID: 1, brokerEpoch: 5, positions: [position.wire(place, creditBytes: 7), told])
+  var producers = ProducerStates()
+  try sampleBatch(3).withUnsafeBytes {
+    producers.note(try RecordBatchHeader(decoding: $0), at: .zero, now: Timestamp(0))
+  }
   let answers: [FollowerAnswer] = [
-    .agreed(highWatermark: Offset(5), logStartOffset: .zero), .beginAt(Offset(4)),
+    .agreed(highWatermark: Offset(5), logStartOffset: .zero), .beginAt(Offset(4), producers: producers),
     .diverged(epoch: LeaderEpoch(1), endOffset: Offset(2)), .refused(Refusal(.notLeader, "no")),
   ]
   var delivery = NewswireInternalV1.ReplicateResponse(topicID: id.bytes, partition: 0, leaderEpoch: 3, baseOffset: 4)
