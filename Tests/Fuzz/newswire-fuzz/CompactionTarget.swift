@@ -156,7 +156,8 @@ func compactionSeeds() throws -> [[UInt8]] {
     all += try batch([4, 9], codec, mark: true)
     all += try batch([6, 8, 10, 11], codec)
     seeds.append([0] + all)
-    seeds.append([1] + all + all + all)
+    // More keys than the small table holds.
+    seeds.append([1] + all + (try batch(Array(1...40), codec)) + all + all)
   }
   return seeds
 }

@@ -21,7 +21,8 @@ func fuzzJournal(_ bytes: UnsafeRawBufferPointer) {
     let again = withExtendedLifetime(slices) { laid(pieces, epoch: group.epoch) }
     guard let other = again.withUnsafeBytes({ JournalGroup($0) }), other.epoch == group.epoch,
       other.pieces.elementsEqual(
-        group.pieces, by: { $0.place == $1.place && $0.position == $1.position && $0.bytes == $1.bytes })
+        group.pieces,
+        by: { $0.place == $1.place && $0.position == $1.position && again[$0.bytes].elementsEqual(input[$1.bytes]) })
     else { fatalError("a group changes when it is written once more") }
   }
 }

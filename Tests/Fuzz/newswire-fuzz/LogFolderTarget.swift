@@ -16,6 +16,9 @@ private struct Shape: OptionSet {
   static let noIndexes = Shape(rawValue: 8)
   /// Leaves out the file of epochs.
   static let noEpochs = Shape(rawValue: 16)
+
+  /// The three highest bits name an older version of the manifest.
+  var manifestVersion: UInt16 { rawValue >> 5 == 0 ? Manifest.version : UInt16(rawValue >> 5) }
 }
 
 private let configuration = LogConfiguration(segmentBytesMax: 4096, indexIntervalBytes: 200, checkpointBytes: 2048)
@@ -58,7 +61,8 @@ private func folder(_ shape: Shape, _ input: Parts) -> (MemoryFolder, TopicParti
   var parts = input
   let first = parts.next()
   let manifestBytes =
-    shape.contains(.bareManifest) ? first : SealedFile.seal(kind: Manifest.kind, version: Manifest.version, body: first)
+    shape.contains(.bareManifest)
+    ? first : SealedFile.seal(kind: Manifest.kind, version: shape.manifestVersion, body: first)
   let manifest = try? Manifest(decoding: manifestBytes)
   var folder = MemoryFolder()
   if !shape.contains(.noManifest) { folder.files[.manifest] = manifestBytes }

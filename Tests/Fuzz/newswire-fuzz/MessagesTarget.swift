@@ -1,17 +1,24 @@
 import Bytes
 import CMessages
 import Messages
+import Model
 
 private let everyMessage: [any WireMessage.Type] = [
   NewswireV1.everyMessage, NewswireInternalV1.everyMessage, GrpcHealthV1.everyMessage, GrpcReflectionV1.everyMessage,
   GrpcReflectionV1Alpha.everyMessage, GoogleRpc.everyMessage, GoogleProtobuf.everyMessage,
 ].flatMap { $0 }
 
-/// Decodes bytes as the message selected by the first two. A message that is accepted must survive its own encoding
+/// The number that selects each message. It comes from the name, so that new messages do not spoil the corpus.
+private let selectors = everyMessage.map { type in
+  Array(type.messageName.utf8).withUnsafeBytes { CRC32C.checksum(of: $0) }
+}
+
+/// Decodes bytes as the message whose selector is nearest to the first four. A message that is accepted must survive its own encoding
 /// unchanged.
 func fuzzMessages(_ bytes: UnsafeRawBufferPointer) {
-  guard let (high, behindHigh) = choice(bytes), let (low, rest) = choice(behindHigh) else { return }
-  let type = everyMessage[(high << 8 | low) % everyMessage.count]
+  guard bytes.count >= 4 else { return }
+  let (wanted, rest) = (bytes.loadUnaligned(as: UInt32.self), UnsafeRawBufferPointer(rebasing: bytes[4...]))
+  let type = everyMessage[selectors.indices.min { selectors[$0] ^ wanted < selectors[$1] ^ wanted } ?? 0]
   check(type, Array(rest))
   if type == NewswireV1.ConsumeResponse.self { checkConsumed(ByteSlice(copying: rest)) }
   if type == NewswireV1.FetchResponse.self { checkFetched(ByteSlice(copying: rest)) }
@@ -48,8 +55,8 @@ private func check<M: WireMessage>(_ type: M.Type, _ bytes: [UInt8]) {
 
 /// One sample of each message with every field set, generated from its schema.
 func messageSeeds() -> [[UInt8]] {
-  everyMessage.enumerated().map { index, type in
-    [UInt8(index >> 8), UInt8(index & 0xff)] + sample(type.schema.descriptor)
+  zip(selectors, everyMessage).map { selector, type in
+    withUnsafeBytes(of: selector, Array.init) + sample(type.schema.descriptor)
   }
 }
 

@@ -3,7 +3,8 @@ import ClusterMetadata
 import Model
 import Node
 
-/// Interprets bytes as records of the metadata log and applies them to an image, which must survive a snapshot.
+/// Interprets bytes as records of the metadata log, which must survive their encoding. Neither the image that they make
+/// nor its snapshot may trap. The two can differ, as no coordinator writes most of these sequences.
 func fuzzMetadataRecords(_ bytes: UnsafeRawBufferPointer) {
   var parts = Parts(bytes)
   var image = MetadataImage()
