@@ -87,8 +87,7 @@ struct FaultTests {
     while case let seen = try await live(kind, after: number, isDirect: true, places: &places), seen > number {
       number += 1
     }
-    // Some file systems do not support direct writes.
-    #expect(places.isSubset(of: ["open .log", "write .log"]), "\(places)")
+    #expect(places.contains("write .log") && places.isSubset(of: ["open .log", "write .log"]), "\(places)")
   }
 
   @Test(

@@ -65,10 +65,12 @@ struct JournalTests {
     let logs = try await open(Self.logsCount, in: folder, on: bench)
     _ = try await logs[0].append([batch()])
     let syncs = Fault(.none, "\(bench.path)*", calls: faulty_sync)
+    let segmentSyncs = Fault(.none, "\(bench.path)/*.log", calls: faulty_sync)
     try await append(batch(2), toEach: logs)
     syncs.end()
+    segmentSyncs.end()
     #expect(syncs.seenCount > 0 && syncs.seenCount < Int(Self.logsCount))
-    #expect(syncs.file.isEmpty || syncs.file.contains("journal-"), "\(syncs.file)")
+    #expect(segmentSyncs.seenCount == 0)
     let next = try withoutPower(bench)
     defer { next.stop() }
     let again = try next.folder()

@@ -159,14 +159,33 @@ def test_marks_of_deleted_keys_go_after_their_time(cluster, name):
     assert latest(records) == {key: text for key, text in writer.latest.items() if text is not None}
 
 
-def test_brokers_killed_while_they_clean_lose_nothing(cluster, name):
+@pytest.fixture
+def slow(tmp_path):
+    """Three brokers whose compactions last long enough to be interrupted."""
+    with Cluster(tmp_path, "--brokers", "3", environment={**SETTINGS, "NEWSWIRE_COMPACTION_BYTES_PER_SECOND": "128KiB"}) as running:
+        yield running
+
+
+def is_cleaning(cluster, topic, number, beyond):
+    """True if a broker's compaction is under way, and has read more than so many bytes."""
+    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic)])
+    runs = [log.compaction.run for log in again(cluster.broker(number).DescribeLogs, request).logs]
+    return any(run.read_bytes > beyond and not run.ended_ms for run in runs)
+
+
+def test_brokers_killed_while_they_clean_lose_nothing(slow, name):
+    cluster = slow
     cluster.create_topic(name, replication_factor=3, **COMPACT)
     writer = Writer(cluster, name, seed=4)
     for round_number in range(6):
-        writer.write(40)
-        victim = f"broker-{1 + round_number % 3}"
-        time.sleep(0.05 * round_number)
-        cluster.restart(victim, seconds=60)
+        victim = 1 + round_number % 3
+
+        def is_interruptible():
+            writer.write(10)
+            return is_cleaning(cluster, name, victim, beyond=16_000 * round_number)
+
+        until(f"a compaction on broker {victim}", is_interruptible, seconds=60)
+        cluster.restart(f"broker-{victim}", seconds=60)
     until("the whole cluster at work", cluster.is_serving, seconds=60)
     writer.write(40)
     cleaned(cluster, name, writer.count // 2)

@@ -92,6 +92,7 @@ def test_tls_1_2_is_refused_and_1_3_speaks_http_2(cluster, role):
     assert is_logged_once(cluster, "1.3 is needed", f"{role}-1")
 
 
+@pytest.mark.skipif(ssl.OPENSSL_VERSION_INFO < (3, 2), reason="OpenSSL compresses certificates only since 3.2")
 def test_a_stranger_is_not_invited_to_compress_its_certificate(cluster):
     command = ["openssl", "s_client", "-connect", f"localhost:{cluster.port('broker')}", "-alpn", "h2", "-trace"]
     trace = subprocess.run(command, input="", capture_output=True, text=True, timeout=20, check=False).stdout

@@ -82,9 +82,8 @@ def folder(cluster, number):
     return found[0] if found else None
 
 
-def flip(replica, dice):
-    """Flips one bit of a file in place. Each kind of file is equally likely."""
-    kind = dice.choice(KINDS)
+def flip(replica, kind, dice):
+    """Flips one bit of a file of this kind in place."""
     files = [file for file in sorted(replica.iterdir()) if file.name.endswith(kind) and file.stat().st_size]
     file = dice.choice(files)
     at = dice.randrange(file.stat().st_size)
@@ -95,7 +94,7 @@ def flip(replica, dice):
         opened.write(bytes([byte]))
         opened.flush()
         os.fsync(opened.fileno())
-    return f"byte {at} of {file.name}", kind
+    return f"byte {at} of {file.name}"
 
 
 def is_whole(cluster):
@@ -116,22 +115,23 @@ def read_through(cluster, number, since):
 
 def verify(cluster):
     done = cluster.run("partitions", "verify", TOPIC)
+    assert b"repaired" not in done.stdout, "the scrub has left a damaged file"
     return done.returncode == 0
 
 
 def is_mended(cluster, number):
-    """Waits for two more complete scrubs, because one may have begun before the bit was flipped."""
-    for _ in range(2):
+    """Waits for three more scrubs: one may have begun before the bit was flipped, and the next one's repair takes time."""
+    for _ in range(3):
         since = time.time() * 1000
         until(f"broker {number} has read everything through", lambda: read_through(cluster, number, since), 60)
     until("all replicas are equal", lambda: verify(cluster), 60)
 
 
-@pytest.mark.parametrize("seed", range(8))
-def test_rot_at_work(cluster, seed):
+@pytest.mark.parametrize(("seed", "kind"), list(enumerate(2 * KINDS)))
+def test_rot_at_work(cluster, seed, kind):
     dice = random.Random(seed)
     number = dice.choice([state(cluster)[1].leader_id, *BROKERS])
-    where, _ = flip(folder(cluster, number), dice)
+    where = flip(folder(cluster, number), kind, dice)
     print(f"seed {seed}: {where} of broker {number}, leader {state(cluster)[1].leader_id}")
     through = dice.choice(BROKERS)
     read(cluster, through)
@@ -143,14 +143,14 @@ def test_rot_at_work(cluster, seed):
     until("every record is read", lambda: read(cluster, through) == cluster.written, 60)
 
 
-@pytest.mark.parametrize("seed", range(100, 106))
-def test_rot_before_a_start(cluster, seed):
+@pytest.mark.parametrize(("seed", "kind"), list(enumerate((*KINDS, ".log", ".log"), 100)))
+def test_rot_before_a_start(cluster, seed, kind):
     dice = random.Random(seed)
     number = dice.choice(BROKERS)
     replica = folder(cluster, number)
     pid = cluster.pid(f"broker-{number}")
     suspend(pid)
-    where, _ = flip(replica, dice)
+    where = flip(replica, kind, dice)
     print(f"seed {seed}: {where} of broker {number}")
     # `newswire dev` restarts the broker.
     os.kill(pid, signal.SIGKILL)

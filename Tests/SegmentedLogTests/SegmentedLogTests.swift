@@ -292,9 +292,10 @@ struct SegmentedLogTests {
     #expect(point.place.offset == Offset(wanted / 3 * 3))
     #expect(point.newest?.timestamp ?? Timestamp(1) == Timestamp(wanted / 3 + 1) || point.place.position == 0)
     host.ask { log, effects in log.truncate(to: point, into: &effects) }
-    let performed = Int.random(in: 0...8, using: &random)
-    try host.perform(performed)
-    if performed == 8 {
+    if seed.isMultiple(of: 2) {
+      try host.perform(Int(seed / 2))
+    } else {
+      try host.perform()
       expected.truncate(to: point.place.offset)
       #expect(host.log.logEndOffset == point.place.offset)
       #expect(host.log.epochs.latest == (wanted < 3 ? nil : LeaderEpoch(Int32(wanted / 3 - 1))))

@@ -42,6 +42,7 @@ class Disk:
 
     def fill(self):
         """Fills the disk completely."""
+        assert self.is_mounted, "this would fill the machine's own disk"
         free = os.statvfs(self.folder)
         with open(self.ballast, "ab") as ballast:
             try:

@@ -266,11 +266,11 @@ def test_logs_that_become_idle_leave_a_full_disk_alone(scratch):
         disk.fill()
         writer.write_everywhere(count=3, size=5000)
         cluster.wait_until_led_elsewhere(2)
-        before = cluster.log("broker-2").read_text().count("log failed")
+        before = cluster.metric("broker-2", "newswire_broker_log_errors_total")
         until("index entries on a disk with room", lambda: count / 4 < sum(
             path.stat().st_size > 0 for path in cluster.folder("broker-1").rglob("*.index")))
         time.sleep(1)
-        assert cluster.log("broker-2").read_text().count("log failed") - before < count / 4
+        assert cluster.metric("broker-2", "newswire_broker_log_errors_total") - before < count / 4
 
 
 def test_the_last_replica_in_sync_serves_its_records_after_a_restart(cluster):
@@ -404,6 +404,9 @@ def segments_of(cluster, machine, partition):
 
 def test_a_damaged_copy_makes_room_when_the_disk_fills_up(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
+        disk = cluster.disks["broker-2"]
+        if disk.why_not is not None:
+            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
         writer = cluster.prepare()
         writer.write_everywhere(count=15, size=20_000)
         flip_a_bit(cluster, "broker-2", 0)
@@ -415,9 +418,9 @@ def test_a_damaged_copy_makes_room_when_the_disk_fills_up(scratch):
         until("a copy that is set aside", copies)
         cluster.wait_until_equal()
         assert copies()
-        cluster.disks["broker-2"].fill()
+        disk.fill()
         until("its removal", lambda: not copies())
-        cluster.disks["broker-2"].empty()
+        disk.empty()
         cluster.wait_until_equal()
         writer.verify()
 
