@@ -143,6 +143,11 @@ def test_rot_at_work(cluster, seed, kind):
     until("every record is read", lambda: read(cluster, through) == cluster.written, 60)
 
 
+def test_the_scrub_rewrites_the_manifest_of_a_log_that_is_not_written_to(cluster):
+    flip(folder(cluster, 1), "manifest", random.Random(0))
+    is_mended(cluster, 1)
+
+
 @pytest.mark.parametrize(("seed", "kind"), list(enumerate((*KINDS, ".log", ".log"), 100)))
 def test_rot_before_a_start(cluster, seed, kind):
     dice = random.Random(seed)
