@@ -1,4 +1,5 @@
-"""A replay of uncompressed batches reads each byte about once, unless a `Fetch` has to divide them."""
+"""A replay of uncompressed batches reads each byte about once, unless a `Fetch` has to divide them. Readers at the end
+read no file."""
 
 import pytest
 
@@ -49,3 +50,25 @@ def test_nothing_is_read_in_vain(cluster, replay, form, max_bytes):
     before = read_bytes(cluster.pid("broker-1"))
     replay(cluster, form=form, max_bytes=max_bytes)
     assert 0.99 < (read_bytes(cluster.pid("broker-1")) - before) / (2 * PARTITIONS * len(BATCH)) < 1.05
+
+
+def test_followers_and_consumers_at_the_end_are_served_from_memory(tmp_path):
+    batch, count = kafka.encode([kafka.Record(bytes(8000))]), 200
+    settings = {"NEWSWIRE_SCRUB_BYTES_PER_SECOND": "0", "NEWSWIRE_BALANCE_ENABLED": "false"}
+    with Cluster(tmp_path, "--brokers", "3", environment=settings) as cluster:
+        cluster.create_topic("t", on=(1, 2, 3))
+        request = broker.ProduceRequest(topic="t", partition=0, batches=batch, acks=broker.ACKS_ALL)
+
+        def reads_per_byte(then=lambda: None):
+            """What the leader reads for each byte that it is sent. Its sockets count too."""
+            before = read_bytes(cluster.pid("broker-1"))
+            for _ in range(count):
+                assert not cluster.broker().Produce(request, timeout=30, wait_for_ready=True).partitions[0].HasField("error")
+                then()
+            return (read_bytes(cluster.pid("broker-1")) - before) / (count * len(batch))
+
+        assert 1 < reads_per_byte() < 1.5
+        answers = cluster.broker().Consume(broker.ConsumeRequest(partitions=[dict(topic="t", end=True)]), timeout=60)
+        next(answers)
+        assert 1 < reads_per_byte(lambda: next(answer for answer in answers if answer.records)) < 1.5
+        answers.cancel()
