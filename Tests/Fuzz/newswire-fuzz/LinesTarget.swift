@@ -9,7 +9,8 @@ import enum Model.Base64
 private let lines = LineRecords(
   topic: "t", partition: nil, format: .json, keySeparator: nil, headers: [Header("from", Array("line".utf8))])
 
-/// Interprets bytes as command line input: a JSON record, a line with a key, a time, base64, a file of lines, or an earlier report of `newswire bench`.
+/// Interprets bytes as command line input: a JSON record, a line with a key, a time, base64, a file of lines,
+/// or an earlier report of `newswire bench`.
 ///
 /// A valid record is printed as `newswire consume` does, and must be parsed as the same record again.
 func fuzzLines(_ bytes: UnsafeRawBufferPointer) {

@@ -13,8 +13,8 @@ private let selectors = everyMessage.map { type in
   Array(type.messageName.utf8).withUnsafeBytes { CRC32C.checksum(of: $0) }
 }
 
-/// Decodes bytes as the message whose selector is nearest to the first four. A message that is accepted must survive its own encoding
-/// unchanged.
+/// Decodes bytes as the message whose selector is nearest to the first four. A message that is accepted must survive
+/// its own encoding unchanged.
 func fuzzMessages(_ bytes: UnsafeRawBufferPointer) {
   guard bytes.count >= 4 else { return }
   let (wanted, rest) = (bytes.loadUnaligned(as: UInt32.self), UnsafeRawBufferPointer(rebasing: bytes[4...]))
