@@ -218,7 +218,7 @@ fuzz: deps ## fuzz every decoder at the border (MINUTES=N in all, or TARGET=NAME
 
 .PHONY: fuzz-coverage
 fuzz-coverage: deps ## count the lines of each decoder that the fuzzers' corpus reaches (TARGET=NAME lists the others)
-	@Tests/Fuzz/coverage $(TARGET)
+	@Tests/Fuzz/coverage "$(dir $(PROFDATA))" $(TARGET)
 
 .PHONY: docs
 docs: deps ## write the documentation of all modules as a web site

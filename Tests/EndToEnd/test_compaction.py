@@ -168,8 +168,7 @@ def slow(tmp_path):
 
 def is_cleaning(cluster, topic, number, beyond):
     """True if a broker's compaction is under way, and has read more than so many bytes."""
-    request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic)])
-    runs = [log.compaction.run for log in again(cluster.broker(number).DescribeLogs, request).logs]
+    runs = [log.compaction.run for log in every_log(cluster, topic, on=[number])]
     return any(run.read_bytes > beyond and not run.ended_ms for run in runs)
 
 

@@ -59,7 +59,7 @@ def wait_until_settled(cluster, topic, replicas):
     until(f"{topic} on {replicas}", lambda: is_settled(cluster, topic, replicas), 60)
 
 
-def every_log(cluster, topic):
+def every_log(cluster, topic, on=(1, 2, 3)):
     """The brokers' descriptions of a topic's replicas."""
     request = broker.DescribeLogsRequest(topics=[types.TopicPartitions(topic=topic)])
-    return [log for number in (1, 2, 3) for log in again(cluster.broker(number).DescribeLogs, request).logs]
+    return [log for number in on for log in again(cluster.broker(number).DescribeLogs, request).logs]

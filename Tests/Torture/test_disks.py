@@ -136,6 +136,14 @@ def cluster(scratch):
         yield cluster
 
 
+def mounted_disk(cluster, machine):
+    """A machine's own disk. Skips the test where there is none."""
+    disk = cluster.disks[machine]
+    if disk.why_not is not None:
+        pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+    return disk
+
+
 @pytest.mark.parametrize("calls", ["sync once", "write once", "sync write read"])
 def test_a_folder_whose_disk_fails_is_used_no_more(cluster, calls):
     writer = cluster.prepare()
@@ -223,9 +231,7 @@ def can(call):
 
 def test_a_read_only_file_system_fences_the_folder(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
-        disk = cluster.disks["broker-2"]
-        if disk.why_not is not None:
-            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        disk = mounted_disk(cluster, "broker-2")
         writer = cluster.prepare()
         disk.break_down()
         writer.write_everywhere(count=10)
@@ -242,9 +248,7 @@ def test_a_read_only_file_system_fences_the_folder(scratch):
 
 def test_what_a_disk_has_lost_unsynced_and_unnoticed_comes_from_the_others(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
-        disk = cluster.disks["broker-2"]
-        if disk.why_not is not None:
-            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        disk = mounted_disk(cluster, "broker-2")
         writer = cluster.prepare(flush="os")
         cluster.kill(*cluster.processes)
         disk.lose_cache()
@@ -256,9 +260,7 @@ def test_what_a_disk_has_lost_unsynced_and_unnoticed_comes_from_the_others(scrat
 
 def test_logs_that_become_idle_leave_a_full_disk_alone(scratch):
     with Cluster(scratch, disk_megabytes=64, environment={"NEWSWIRE_LOOPS": "1"}) as cluster:
-        disk = cluster.disks["broker-2"]
-        if disk.why_not is not None:
-            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        disk = mounted_disk(cluster, "broker-2")
         writer, count = cluster.prepare(), 100
         assert cluster.create_topic("idle", count, 3) is None
         load = ("--record-bytes", "4200", "--batch-bytes", "5KiB", "--sticky-bytes", "0", "--records", str(20 * count))
@@ -295,9 +297,7 @@ def bytes_read_in(seconds, pid):
 
 def test_a_full_disk_gives_leadership_away_until_there_is_room(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
-        disk = cluster.disks["broker-2"]
-        if disk.why_not is not None:
-            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        disk = mounted_disk(cluster, "broker-2")
         writer = cluster.prepare()
         disk.fill()
         writer.write_everywhere(count=30, size=5000)
@@ -404,9 +404,7 @@ def segments_of(cluster, machine, partition):
 
 def test_a_damaged_copy_makes_room_when_the_disk_fills_up(scratch):
     with Cluster(scratch, disk_megabytes=64) as cluster:
-        disk = cluster.disks["broker-2"]
-        if disk.why_not is not None:
-            pytest.skip(f"no file system can be mounted here: {disk.why_not}")
+        disk = mounted_disk(cluster, "broker-2")
         writer = cluster.prepare()
         writer.write_everywhere(count=15, size=20_000)
         flip_a_bit(cluster, "broker-2", 0)

@@ -2,6 +2,8 @@ import Glibc
 import Model
 import Runtime
 
+@testable import DiskIO
+
 /// Runs a target without libFuzzer, for tests: first with every input in some folders, then with mutations of them
 /// until the time is over. The same seed gives the same mutations.
 struct Replay {
@@ -56,25 +58,12 @@ struct Replay {
     }
   }
 
+  /// None if the folder does not exist: most targets have no findings.
   private func files(in folder: String) throws -> [[UInt8]] {
-    guard let listing = opendir(folder) else { return [] }
-    defer { closedir(listing) }
-    var names: [String] = []
-    while let entry = readdir(listing) {
-      let name = withUnsafePointer(to: &entry.pointee.d_name) {
-        $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-      }
-      if !name.hasPrefix(".") { names.append(name) }
+    guard try SystemCalls.size(folder) != nil else { return [] }
+    return try SystemCalls.names(in: folder).sorted().compactMap {
+      try SystemCalls.contents("\(folder)/\($0)", bytesMax: 1 << 20)
     }
-    return try names.sorted().map { try contents(of: "\(folder)/\($0)") }
-  }
-
-  private func contents(of path: String) throws -> [UInt8] {
-    guard let file = fopen(path, "r") else { throw Unreadable(path: path) }
-    defer { fclose(file) }
-    var bytes = [UInt8](repeating: 0, count: 1 << 20)
-    let count = fread(&bytes, 1, bytes.count, file)
-    return Array(bytes.prefix(count))
   }
 
   private struct Unreadable: Error { let path: String }
