@@ -116,3 +116,17 @@ def test_batches_that_rot_while_they_wait_are_not_delivered(tmp_path):
         assert sum(map(is_intact, relayed)) == count
         rest, errors = swift.communicate(timeout=60)
         assert (swift.returncode, 1 + rest.count(b"a")) == (0, count * size), errors
+
+
+def test_a_slow_relayed_consumer_goes_on_after_its_leader_was_found_damaged(tmp_path):
+    """The leader's refusal waits behind answers in the other broker, until that is the only replica in sync."""
+    count, size, damaged = 10, 200_000, 3
+    with Cluster(tmp_path, "--brokers", "2") as cluster:
+        topic = fill(cluster, 1, count, size, on=(1, 2))
+        (file,) = cluster.data.glob(f"broker-1/**/{topic}-0/*.log")
+        with open(file, "r+b") as log:
+            os.pwrite(log.fileno(), b"c", file.stat().st_size // count * damaged + size // 2)
+        channel = cluster.connect(("grpc.http2.bdp_probe", 0), number=2)
+        answers = stubs.broker_grpc.BrokerStub(channel).Consume(consume(until_end=True), timeout=60)
+        until("the failover", lambda: file.parent.with_suffix(".damaged").exists())
+        assert sum(answer.batches.count(b"a" * size) for answer in answers) == count

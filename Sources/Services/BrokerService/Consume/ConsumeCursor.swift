@@ -238,13 +238,13 @@ final class ConsumeCursor {
     let lacksMemory = refusal.reason == .resourceExhausted && source is RemoteSource
     leaveSource()
     // Unless the metadata caused the switch, read from the leader now: it knows more than a nearby replica.
-    if !isStale, !lacksMemory { readOptions.rack = "" }
-    isStale = false
+    let wasStale = exchange(&isStale, with: false)
+    if !wasStale, !lacksMemory { readOptions.rack = "" }
     let since = lostSince ?? context.loop.now
     lostSince = since
     let canPass =
       (refusal.reason.isResolvedByLeaderChange || calls.isLeaderBehind(refusal, of: place)
-        || isRecoverableByFailover(refusal))
+        || isRecoverableByFailover(refusal, hasFailedOver: wasStale))
       && calls.routing.mayForward(context)
       || isBeginningGone(refusal) || lacksMemory
     let patience = refusal.reason.suggestsStaleMetadata && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
@@ -276,10 +276,11 @@ final class ConsumeCursor {
     }
   }
 
-  /// True if the replica is damaged but there are others in sync, one of which will lead.
-  private func isRecoverableByFailover(_ refusal: Refusal) -> Bool {
+  /// True if the replica is damaged but there are others in sync, one of which will lead. It may do so already, and be
+  /// the only one, if the refusal has waited behind answers for a slow caller.
+  private func isRecoverableByFailover(_ refusal: Refusal, hasFailedOver: Bool) -> Bool {
     let isr = calls.lanes.here(context.loop).image.partition(place)?.isr ?? []
-    return refusal.reason == .dataCorrupt && isr.count > 1
+    return refusal.reason == .dataCorrupt && (hasFailedOver || isr.count > 1)
   }
 }
 
