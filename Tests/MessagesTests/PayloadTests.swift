@@ -16,6 +16,17 @@ struct PayloadTests {
     #expect(encoded.count == 306)
   }
 
+  @Test("slices that follow each other in memory become one piece, and none is copied")
+  func pieces() throws {
+    let (first, second) = (ByteSlice([1, 2, 3, 4]), ByteSlice([5, 6, 7, 8]))
+    #expect(Payload([]) == .none)
+    #expect(Payload([.empty, first[0..<1], .empty, first[1..<4]]).slice?.storage === first.storage)
+    let payload = Payload([first[0..<1], first[1..<2], second[2..<3], second[0..<1]])
+    #expect(payload.slices?.map(\.array) == [[1, 2], [7], [5]])
+    #expect(payload.slices?.last?.storage === second.storage)
+    #expect(Everything(payload: payload).serialized == [0xC2, 0x3E, 4, 1, 2, 7, 5])
+  }
+
   @Test("the head can be decoded as soon as the payload's length has arrived")
   func head() {
     let bytes: [UInt8] = [0x08, 1, 0xC2, 0x3E, 0xAC, 0x02, 5, 5]

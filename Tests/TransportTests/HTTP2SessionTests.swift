@@ -104,6 +104,17 @@ struct HTTP2SessionTests {
     #expect(handler.messages.first?.prefix(4) == [42, 53, 54, 55])
   }
 
+  @Test("sends the pieces of a payload as one message, and the next message after it")
+  func piecesPayload() throws {
+    let pieces = [3, 100_000, 1, 20_000].map { [UInt8](repeating: UInt8($0 % 251), count: $0) }
+    let pair = SessionPair()
+    let (stream, _) = try pair.open()
+    stream.send(message: ByteSlice([42]), payload: .pieces(pieces.map { ByteSlice($0) }), isCompressed: false)
+    stream.send([7])
+    pair.pump()
+    #expect(pair.server.requests.first?.handler.messages == [[42] + pieces.joined(), [7]])
+  }
+
   @Test("resets a stream that keeps a removed file open without sending it", arguments: [false, true])
   func removedFile(isRemoved: Bool) throws {
     let folder = ScratchFolder()

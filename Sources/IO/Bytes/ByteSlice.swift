@@ -94,6 +94,13 @@ public struct ByteSlice: Sendable {
     }
   }
 
+  /// This slice and `next` as one, without a copy; nil unless one is empty, or `next` begins where this one ends.
+  @usableFromInline func extended(by next: ByteSlice) -> ByteSlice? {
+    if isEmpty || next.isEmpty { return isEmpty ? next : self }
+    guard let storage, storage === next.storage, offset + count == next.offset else { return nil }
+    return ByteSlice(storage, offset: offset, count: count + next.count)
+  }
+
   /// True if there are no bytes.
   public var isEmpty: Bool { count == 0 }
 

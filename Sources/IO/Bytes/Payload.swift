@@ -59,31 +59,61 @@ public struct FileRange: Sendable {
 public enum Payload: Sendable {
   /// Bytes in memory, including those of a received message.
   case bytes(ByteSlice)
+  /// Bytes in several parts of memory, which are sent one after another.
+  case pieces([ByteSlice])
   /// Bytes of a file, read only when they are sent to the socket.
   case file(FileRange)
 
   /// An empty payload.
   public static let none = Payload.bytes(.empty)
 
+  /// Creates a payload of these slices, in order. Those that follow each other in memory become one piece.
+  @inlinable public init(_ slices: some Sequence<ByteSlice>) {
+    var (pieces, last) = ([ByteSlice](), ByteSlice.empty)
+    for slice in slices {
+      if let longer = last.extended(by: slice) { last = longer } else { pieces.append(exchange(&last, with: slice)) }
+    }
+    if pieces.isEmpty {
+      self = .bytes(last)
+    } else {
+      pieces.append(last)
+      self = .pieces(pieces)
+    }
+  }
+
   /// The number of bytes.
   public var count: Int {
     switch self {
     case .bytes(let slice): slice.count
+    case .pieces(let slices): slices.reduce(0) { $0 + $1.count }
     case .file(let range): range.count
     }
   }
 
-  /// The bytes, if they are in memory.
+  /// The bytes, if they are in one piece of memory, as those of a received message are.
   public var slice: ByteSlice? {
     if case .bytes(let slice) = self { slice } else { nil }
   }
+
+  /// The bytes, unless they are in a file.
+  public var slices: [ByteSlice]? {
+    switch self {
+    case .bytes(let slice): [slice]
+    case .pieces(let slices): slices
+    case .file: nil
+    }
+  }
+
+  /// The number of bytes that take memory: all, unless they are in a file.
+  public var countInMemory: Int { if case .file = self { 0 } else { count } }
 }
 
 extension Payload: Hashable {
-  /// True for equal bytes in memory, or for the same range of the same open file.
+  /// True for equal pieces of memory, or for the same range of the same open file.
   public static func == (lhs: Payload, rhs: Payload) -> Bool {
     switch (lhs, rhs) {
     case (.bytes(let a), .bytes(let b)): a == b
+    case (.pieces(let a), .pieces(let b)): a == b
     case (.file(let a), .file(let b)): a.file === b.file && a.offset == b.offset && a.count == b.count
     default: false
     }
@@ -92,6 +122,7 @@ extension Payload: Hashable {
   public func hash(into hasher: inout Hasher) {
     switch self {
     case .bytes(let slice): hasher.combine(slice)
+    case .pieces(let slices): hasher.combine(slices)
     case .file(let range):
       hasher.combine(ObjectIdentifier(range.file))
       hasher.combine(range.offset)

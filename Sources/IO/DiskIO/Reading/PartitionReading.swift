@@ -76,6 +76,7 @@ extension Payload {
   public func contents() throws(LogFailure) -> ByteSlice {
     switch self {
     case .bytes(let slice): slice
+    case .pieces(let slices): ByteSlice(joining: slices)
     case .file(let range): try range.contents()
     }
   }

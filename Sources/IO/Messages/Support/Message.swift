@@ -52,8 +52,8 @@ extension Message {
   /// The encoded message in one piece. Its payload must not be in a file.
   public var serialized: [UInt8] {
     let encoded = encoded()
-    guard let payload = encoded.payload.slice else { preconditionFailure("the payload lies in a file") }
-    return encoded.head.array + payload.array
+    guard let payload = encoded.payload.slices else { preconditionFailure("the payload lies in a file") }
+    return encoded.head.array + payload.flatMap(\.array)
   }
 }
 

@@ -39,11 +39,6 @@ extension NewswireV1.FetchResponse {
   public func pieces(records: [[ByteSlice]]) -> [ByteSlice] {
     zip(partitions, records).flatMap { WireCodec.field(Self.partitionsField, holding: [$0.encoded().head] + $1) }
   }
-
-  /// The encoded response in pieces, with these batches as its payload. They are not copied.
-  public func pieces(batches: [ByteSlice]) -> [ByteSlice] {
-    [encoded().head] + WireCodec.field(MessageSchema.payloadField, holding: batches)
-  }
 }
 
 /// Encodes records with protobuf-c from wherever their bytes lie, so that these are copied only once.

@@ -199,8 +199,8 @@ extension ClientCall {
   }
 
   private func outgoing(_ message: EncodedMessage, compress: Bool) -> OutgoingMessage {
-    if compress, let payload = message.payload.slice,
-      let compressed = try? GzipCodec.compress([message.head, payload])
+    if compress, let payload = message.payload.slices,
+      let compressed = try? GzipCodec.compress([message.head] + payload)
     {
       return OutgoingMessage(head: compressed, payload: .none, isCompressed: true)
     }

@@ -118,10 +118,10 @@ final class HTTP2Stream {
     submitAnswer(headers.base, headers.count, hasBody: true)
   }
 
-  /// Queues a gRPC message, which may go on in further `pieces`. A server must have sent its headers first.
-  func send(message head: ByteSlice, payload: Payload, pieces: [ByteSlice] = [], isCompressed: Bool) {
+  /// Queues a gRPC message. A server must have sent its headers first.
+  func send(message head: ByteSlice, payload: Payload, isCompressed: Bool) {
     guard isOpen, case .open = ending else { return }
-    outbound.append(message: head, payload, pieces, isCompressed: isCompressed)
+    outbound.append(message: head, payload, isCompressed: isCompressed)
     queued()
   }
 

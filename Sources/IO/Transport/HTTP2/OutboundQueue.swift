@@ -11,7 +11,7 @@ struct OutboundQueue {
     var payload: Payload
     var count: Int { prefixCount + head.count + payload.count }
     /// The bytes in memory, not in a file.
-    var heldBytes: Int { if case .bytes(let slice) = payload { head.count + slice.count } else { head.count } }
+    var heldBytes: Int { head.count + payload.countInMemory }
   }
 
   private var items: [Item] = []
@@ -28,16 +28,17 @@ struct OutboundQueue {
   private(set) var chargedBytes = 0
   private static let blockBytes = 4 << 10
 
-  /// Queues a gRPC message, which may go on in further `pieces`. Its size must fit into 32 bits.
-  mutating func append(message head: ByteSlice, _ payload: Payload, _ pieces: [ByteSlice], isCompressed: Bool) {
-    let length = UInt32(pieces.reduce(head.count + payload.count) { $0 + $1.count })
-    append(
-      Item(
-        prefix: (
-          isCompressed ? 1 : 0, UInt8(truncatingIfNeeded: length >> 24), UInt8(truncatingIfNeeded: length >> 16),
-          UInt8(truncatingIfNeeded: length >> 8), UInt8(truncatingIfNeeded: length)
-        ),
-        prefixCount: 5, head: head, payload: payload))
+  /// Queues a gRPC message. Its size must fit into 32 bits.
+  mutating func append(message head: ByteSlice, _ payload: Payload, isCompressed: Bool) {
+    let length = UInt32(head.count + payload.count)
+    let prefix: (UInt8, UInt8, UInt8, UInt8, UInt8) = (
+      isCompressed ? 1 : 0, UInt8(truncatingIfNeeded: length >> 24), UInt8(truncatingIfNeeded: length >> 16),
+      UInt8(truncatingIfNeeded: length >> 8), UInt8(truncatingIfNeeded: length)
+    )
+    guard case .pieces(let pieces) = payload else {
+      return append(Item(prefix: prefix, prefixCount: 5, head: head, payload: payload))
+    }
+    append(Item(prefix: prefix, prefixCount: 5, head: head, payload: .none))
     for piece in pieces { append(raw: piece) }
   }
 
@@ -146,6 +147,7 @@ struct OutboundQueue {
       let part = slice[inPayload..<inPayload + count]
       if let staging { staging.put(part, at: target) } else { part.copy(to: target) }
       return count
+    case .pieces: preconditionFailure("each piece has an item of its own")
     case .file(let range):
       guard read(range, from: inPayload, count: count, to: target) else { return 0 }
       guard let expected = range.checksum else { return count }

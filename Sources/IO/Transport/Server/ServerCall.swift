@@ -166,23 +166,16 @@ final class ServerCall {
     guard head.count + payload.count <= UInt32.max else {
       return fail(Status(.internal, "an answer of \(head.count + payload.count) bytes does not fit a message"))
     }
-    guard admit(head.count + (payload.slice?.count ?? 0)) else { return }
+    guard admit(head.count + payload.countInMemory) else { return }
     sendHeaders(mayCompress: compress)
-    if compress, announcesGzip, case .bytes(let bytes) = payload {
+    if compress, announcesGzip, let slices = payload.slices {
       do throws(Status) {
-        let packed = try GzipCodec.compress([head, bytes])
+        let packed = try GzipCodec.compress([head] + slices)
         stream.send(message: packed, payload: .none, isCompressed: true)
       } catch { fail(error) }
     } else {
       stream.send(message: head, payload: payload, isCompressed: false)
     }
-  }
-
-  /// Queues a message that consists of `pieces`, uncompressed. It must be smaller than 4 GiB.
-  func send(pieces: [ByteSlice]) {
-    guard !isAnswered, admit(pieces.reduce(0) { $0 + $1.count }) else { return }
-    sendHeaders()
-    stream.send(message: .empty, payload: .none, pieces: pieces, isCompressed: false)
   }
 
   /// Ends the call instead of queuing `bytes` more, if its connection has left too much unread. Returns false if it did.

@@ -76,7 +76,7 @@ public struct UnaryCall<Response: Message> {
   public func reply(pieces: [ByteSlice]) {
     guard isAwaited else { return }
     call.cancelled = nil
-    call.send(pieces: pieces)
+    call.send(.empty, Payload(pieces))
     call.finish(call.trailers)
   }
 

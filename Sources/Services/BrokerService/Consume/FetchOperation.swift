@@ -321,7 +321,8 @@ final class FetchOperation: CursorOwner {
       response.batches = filled.first ?? .none
       call.reply(response)
     } else if filled.allSatisfy({ $0.slice != nil }), call.context.hasRoomToForward {
-      call.reply(pieces: response.pieces(batches: filled.compactMap(\.slice)))
+      response.batches = Payload(filled.compactMap(\.slice))
+      call.reply(response)
     } else {
       reply(response, joining: filled)
     }

@@ -86,7 +86,7 @@ final class ForwardCall: ClientStreamHandler {
       request.batchesBytes.append(Int32(write.forwarding.sizeInBytes))
       for each in write.forwarding.writes { batches += each.batches }
     }
-    request.batches = .bytes(ByteSlice(joining: batches))
+    request.batches = Payload(batches)
     return request
   }
 

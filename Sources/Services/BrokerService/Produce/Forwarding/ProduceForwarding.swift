@@ -157,7 +157,7 @@ struct ProduceForwarding: Sendable {
     NewswireV1.ProduceRequest(
       topicID: place.topic.bytes, partition: place.partition.rawValue, acks: acks.wire,
       timeout: .init(timeLeft(until: deadline)),
-      leaderEpoch: leaderEpoch, batches: .bytes(ByteSlice(joining: writes.flatMap(\.batches))))
+      leaderEpoch: leaderEpoch, batches: Payload(writes.flatMap(\.batches)))
   }
 }
 
