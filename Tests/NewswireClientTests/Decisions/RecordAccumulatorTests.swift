@@ -44,7 +44,7 @@ struct RecordAccumulatorTests {
 
     func values(_ run: ProduceRun?) throws -> [[String?]] {
       guard let run else { return [] }
-      return try records(of: run.joined(in: pool).finished(codec: .none, compressor: noCompressor)).map {
+      return try run.finished(codec: .none, compressor: noCompressor).flatMap { try records(of: $0) }.map {
         $0.map(\.value)
       }
     }
@@ -150,8 +150,8 @@ struct RecordAccumulatorTests {
     #expect(runs.contains { $0 > 1 })
   }
 
-  @Test("small batches in several chunks share a request, and give their chunks back")
-  func joining() throws {
+  @Test("small batches in several chunks share a request without a copy, and give their chunks back")
+  func severalChunks() throws {
     let rig = Rig({ $0.requestBytes = 64 << 10 })
     let sent = (0..<100).map { "\($0)" + String(repeating: "-", count: 400) }
     for value in sent { rig.append(value) }
@@ -159,8 +159,6 @@ struct RecordAccumulatorTests {
     var run = rig.accumulator.take(0)
     #expect(run?.recordsCount == 100)
     #expect(run?.batches.first?.storage !== run?.batches.last?.storage)
-    run = run?.joined(in: rig.pool)
-    #expect(rig.pool.outstandingBytes == 64 << 10)
     #expect(try rig.values(run).joined().compactMap { $0 } == sent)
     run = nil
     #expect(rig.pool.outstandingBytes == 0)
@@ -185,10 +183,20 @@ struct RecordAccumulatorTests {
     for turn in 0..<20 * Int(partitions) {
       while case .appended = rig.append(value, partition: nil) {}
       _ = rig.accumulator.collect(now: rig.now, isFlushing: true)
-      counts.append(rig.accumulator.take(turn % Int(partitions))?.joined(in: rig.pool).recordsCount ?? 0)
+      counts.append(rig.accumulator.take(turn % Int(partitions))?.recordsCount ?? 0)
     }
     // Of the 4,000 records that fit, a partition gets about its share.
     #expect(counts.suffix(Int(partitions)).reduce(0, +) > 3000)
+  }
+
+  @Test("the last free bytes of a large buffer become a whole chunk, and then nothing more is taken")
+  func overdraft() throws {
+    let rig = Rig({ ($0.batchBytes, $0.requestBytes) = (16 << 10, 128 << 10) }, bytesMax: 4 << 20)
+    while case .appended = rig.append(String(repeating: "v", count: 1000)) {}
+    #expect((4 << 20..<4 << 20 + 128 << 10).contains(rig.pool.outstandingBytes))
+    var sizes: [Int] = []
+    while let run = rig.accumulator.take(0) { sizes += run.batches.map(\.storage.capacity) }
+    #expect(sizes == sizes.sorted() && sizes.last == 128 << 10)
   }
 
   @Test("a record that is larger than a batch gets one of its own")
@@ -337,7 +345,7 @@ struct RecordAccumulatorTests {
     }
   }
 
-  @Test("compression closes the gaps, and what does not get smaller stays as it is")
+  @Test("batches are compressed one by one, and what does not get smaller stays as it is")
   func compression() throws {
     let rig = Rig()
     for index in 0..<30 { rig.append("\(index)" + String(repeating: "-", count: 90)) }
@@ -350,10 +358,9 @@ struct RecordAccumulatorTests {
     var counts = 0
     while let run = rig.accumulator.take(0) {
       counts += run.recordsCount
-      let bytes = run.joined(in: rig.pool).finished(codec: .zstd, compressor: half)
-      try bytes.withUnsafeBytes { bytes in
-        for range in try RecordBatchSequence.split(bytes, countMax: 100) {
-          let batch = try RecordBatchView(UnsafeRawBufferPointer(rebasing: bytes[range]))
+      for bytes in run.finished(codec: .zstd, compressor: half) {
+        try bytes.withUnsafeBytes { bytes in
+          let batch = try RecordBatchView(bytes)
           try batch.validateChecksum()
           headers.append(batch.header)
         }
@@ -374,16 +381,12 @@ struct RecordAccumulatorTests {
     func stamp(_ epoch: Int16, _ sequence: Int32) -> ProducerStamp {
       ProducerStamp(id: ProducerID(9), epoch: ProducerEpoch(epoch), baseSequence: sequence)
     }
-    func numbers(_ bytes: ByteSlice, _ epoch: Int16) throws -> [Int32] {
-      _ = try records(of: bytes)
-      return try bytes.withUnsafeBytes { bytes in
-        var batches = RecordBatchSequence(bytes)
-        var found: [Int32] = []
-        while let header = try batches.next()?.header {
-          #expect(header.producer?.id == ProducerID(9) && header.producer?.epoch == ProducerEpoch(epoch))
-          found.append(try #require(header.producer).baseSequence)
-        }
-        return found
+    func numbers(_ batches: SmallArray<ByteSlice>, _ epoch: Int16) throws -> [Int32] {
+      try batches.map { bytes in
+        _ = try records(of: bytes)
+        let producer = try #require(try bytes.withUnsafeBytes(RecordBatchHeader.init(decoding:)).producer)
+        #expect(producer.id == ProducerID(9) && producer.epoch == ProducerEpoch(epoch))
+        return producer.baseSequence
       }
     }
     let taken = rig.accumulator.take(0)
@@ -394,7 +397,7 @@ struct RecordAccumulatorTests {
     #expect(try numbers(first, 2).prefix(2) == [.max - 1, counts[0] - 2])
     let again = first.renumbered(from: stamp(3, 0))
     #expect(try numbers(again, 3).prefix(2) == [0, counts[0]])
-    #expect(try records(of: again) == records(of: first))
+    #expect(try again.map { try records(of: $0) } == first.map { try records(of: $0) })
     #expect(try numbers(first, 2).first == .max - 1)
   }
 
@@ -423,7 +426,8 @@ struct RecordAccumulatorTests {
     func isAdded(_ value: String) -> Bool { if case .appended = rig.append(value) { true } else { false } }
     while isAdded(small) {}
     #expect(!isAdded(large))
-    _ = rig.accumulator.take(0)
+    while rig.pool.outstandingBytes >= rig.pool.bytesMax, rig.accumulator.take(0) != nil {}
+    #expect(rig.pool.bytesMax - rig.pool.outstandingBytes < large.count / 10)
     #expect(isAdded(large))
     #expect(!isAdded(large))
   }

@@ -46,13 +46,6 @@ final class BufferPool: Sendable {
     return hasRoom ? buffer(size) : nil
   }
 
-  /// A buffer of at least `capacity` bytes, even beyond the limit, for the contents of buffers that are then released.
-  func allocateInExchange(_ capacity: Int) -> ByteStorage {
-    let size = Self.rounded(capacity)
-    state.withLock { $0.outstandingBytes += size }
-    return buffer(size)
-  }
-
   /// Frees the buffers that have not been needed since the last call. Returns true if any are left, idle or in use.
   func trim() -> Bool {
     state.withLock { state in

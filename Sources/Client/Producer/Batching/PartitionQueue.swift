@@ -6,8 +6,7 @@ internal import RecordBatch
 /// The records of one partition that have not been taken yet: sealed batches, and at most one open batch.
 ///
 /// Batches are stored consecutively in a chunk of memory. The chunk's size adapts to the traffic, so that quiet
-/// partitions use little memory and busy ones can send several batches without a copy. While the pool is full, only
-/// small chunks are available.
+/// partitions use little memory and the batches of busy ones seldom have to move.
 struct PartitionQueue {
   /// The batch to which records are added.
   struct OpenBatch {
@@ -19,8 +18,8 @@ struct PartitionQueue {
   }
 
   private static let prefetchBytes = 2 << 10
-  /// Contiguous batches of this size are worth a request, and with it a write to the broker's disk, of their own.
-  private static let ownRequestBytes = 256 << 10
+  /// A chunk may exceed the pool's limit if it is at most this fraction of it.
+  private static let overdraftDivisor = 32
 
   let topic: String
   let partition: Int32
@@ -109,19 +108,15 @@ struct PartitionQueue {
   /// Marks the open batch as ready.
   mutating func openBecameDue() { isOpenDue = open != nil }
 
-  /// Takes as many batches as fit into one request, but at least one. A large run ends with its chunk, to save a copy.
+  /// Takes as many batches as fit into one request, but at least one.
   mutating func take(slot: Slot, limits: RecordAccumulator.Limits) -> ProduceRun? {
     if isOpenDue { seal() }
     guard let first = sealed.popFirst() else { return nil }
     var batches = SmallArray.one(first)
-    var (bytes, isScattered) = (first.writer.sizeInBytes, false)
+    var bytes = first.writer.sizeInBytes
     while let next = sealed.first, bytes + next.writer.sizeInBytes <= limits.requestBytes,
       next.openedAt - first.openedAt <= limits.requestSpan
     {
-      if !isScattered, !next.follows(batches.last!) {
-        guard bytes < Self.ownRequestBytes else { break }
-        isScattered = true
-      }
       bytes += next.writer.sizeInBytes
       batches.append(next)
       _ = sealed.popFirst()
@@ -168,8 +163,12 @@ struct PartitionQueue {
       // The last batch did not fill, so records trickle in.
       nextCapacity /= 4
     }
-    // Small records would take whatever becomes free before it is enough for a large one.
-    let fresh = pool.allocate(max(need, nextCapacity)) ?? pool.allocate(need, mayOverdraw: need > limits.batchBytes)
+    // In the pool's last few bytes, a batch would have to move again and again. And small records would take whatever
+    // becomes free before it is enough for a large one.
+    let wanted = BufferPool.rounded(max(need, nextCapacity))
+    let fresh =
+      pool.allocate(wanted, mayOverdraw: wanted <= pool.bytesMax / Self.overdraftDivisor)
+      ?? pool.allocate(need, mayOverdraw: need > limits.batchBytes)
     guard let fresh else { return false }
     chunk = fresh
     chunkUsed = 0

@@ -8,9 +8,9 @@ typealias Slot = Int
 /// A batch that accepts no more records but has no header yet.
 struct SealedBatch {
   /// The memory that contains the batch, shared with other batches of the partition.
-  var storage: ByteStorage
+  let storage: ByteStorage
   /// The batch's start within `storage`.
-  var start: Int
+  let start: Int
   /// The state of the encoder, which completes the batch.
   let writer: RecordBatchWriter
   /// The number of the batch's first record among all given to this producer for the partition, starting at 0.
@@ -20,10 +20,21 @@ struct SealedBatch {
   /// When the batch's first record was added.
   let openedAt: Instant
 
-  var end: Int { start + writer.sizeInBytes }
-
-  /// True if the batch begins in memory where `other` ends.
-  func follows(_ other: SealedBatch) -> Bool { storage === other.storage && start == other.end }
+  /// Compresses the batch in place, unless that would not shrink it, and writes its header. Must be called only once.
+  func finished(codec: CompressionCodec, compressor: Compressor, producer: ProducerStamp?) -> ByteSlice {
+    let memory = UnsafeMutableRawBufferPointer(start: storage.base + start, count: writer.sizeInBytes)
+    let records = UnsafeMutableRawBufferPointer(rebasing: memory[RecordBatchHeader.byteCount...])
+    var (used, size) = (CompressionCodec.none, memory.count)
+    if codec != .none, let packed = try? compressor(codec, UnsafeRawBufferPointer(records)),
+      packed.count < records.count
+    {
+      records.copyBytes(from: packed)
+      (used, size) = (codec, RecordBatchHeader.byteCount + packed.count)
+    }
+    writer.finish(
+      UnsafeMutableRawBufferPointer(rebasing: memory[..<size]), codec: used, sizeInBytes: size, producer: producer)
+    return ByteSlice(storage, offset: start, count: size)
+  }
 }
 
 /// Consecutive batches of one partition that are sent in one request.
@@ -49,54 +60,16 @@ struct ProduceRun {
   /// The number after the last record's.
   var endNumber: Int64 { firstNumber + Int64(recordsCount) }
 
-  /// The same batches in one piece of memory, copied there if they are in several.
-  consuming func joined(in pool: BufferPool) -> ProduceRun {
-    guard batches.count > 1, !zip(batches.dropFirst(), batches).allSatisfy({ $0.follows($1) }) else { return self }
-    let storage = pool.allocateInExchange(batches.reduce(0) { $0 + $1.writer.sizeInBytes })
-    var end = 0
-    let moved = batches.map { batch in
-      (storage.base + end).copyMemory(from: batch.storage.base + batch.start, byteCount: batch.writer.sizeInBytes)
-      var moved = batch
-      (moved.storage, moved.start) = (storage, end)
-      end = moved.end
-      return moved
-    }
-    return ProduceRun(slot: slot, batches: SmallArray(moved))
-  }
-
-  /// Compresses the batches if requested, writes their headers and closes the gaps left by compression.
-  ///
-  /// A batch that compression would not shrink is left uncompressed. The first batch is stamped with `producer`, and
-  /// the others continue its sequence. Must be called only once, on a `joined` run.
-  func finished(codec: CompressionCodec, compressor: Compressor, producer: ProducerStamp? = nil) -> ByteSlice {
-    let start = batches[0].start
-    let storage = batches[0].storage
-    var end = start
-    var stamp = producer
+  /// Finishes each batch, and returns their bytes. The first is stamped with `producer`, and the others continue its
+  /// sequence.
+  func finished(
+    codec: CompressionCodec, compressor: Compressor, producer: ProducerStamp? = nil
+  ) -> SmallArray<ByteSlice> {
+    var (finished, stamp) = (SmallArray<ByteSlice>.none, producer)
     for batch in batches {
-      let source = UnsafeMutableRawBufferPointer(start: storage.base + batch.start, count: batch.writer.sizeInBytes)
-      let packed = codec == .none ? nil : Self.packed(source, codec, compressor)
-      let size = packed.map { RecordBatchHeader.byteCount + $0.count } ?? source.count
-      let target = UnsafeMutableRawBufferPointer(start: storage.base + end, count: size)
-      let records = target.baseAddress! + RecordBatchHeader.byteCount
-      if let packed {
-        packed.withUnsafeBytes { records.copyMemory(from: $0.baseAddress!, byteCount: $0.count) }
-      } else if end != batch.start {
-        // The ranges may overlap, which `copyMemory` allows.
-        target.baseAddress!.copyMemory(from: source.baseAddress!, byteCount: size)
-      }
-      batch.writer.finish(target, codec: packed == nil ? .none : codec, sizeInBytes: size, producer: stamp)
+      finished.append(batch.finished(codec: codec, compressor: compressor, producer: stamp))
       stamp = stamp?.advanced(by: batch.writer.recordsCount)
-      end += size
     }
-    return ByteSlice(storage, offset: start, count: end - start)
-  }
-
-  private static func packed(
-    _ batch: UnsafeMutableRawBufferPointer, _ codec: CompressionCodec, _ compressor: Compressor
-  ) -> [UInt8]? {
-    let records = UnsafeRawBufferPointer(rebasing: batch[RecordBatchHeader.byteCount...])
-    guard let packed = try? compressor(codec, records), packed.count < records.count else { return nil }
-    return packed
+    return finished
   }
 }

@@ -92,7 +92,7 @@ extension ProduceSender {
   private func tellInOrder(_ slot: Slot) {
     while let number = scheduler.popFinished(slot) {
       guard let request = requests.removeValue(forKey: number), let result = request.result.take() else { continue }
-      finish(request.run, request.partition, bytes: request.bytes.count, result)
+      finish(request.run, request.partition, bytes: request.sizeInBytes, result)
     }
     if let failure { return failAllQueued(slot, failure) }
     // Asking first saves a call, and its retains, for every answer.
@@ -134,7 +134,7 @@ extension ProduceSender {
       guard let request = requests[number], let stamp = numbers[slot]?.number(request.run.recordsCount) else {
         continue
       }
-      request.bytes = request.bytes.renumbered(from: stamp)
+      request.batches = request.batches.renumbered(from: stamp)
     }
     scheduler.renumbered(slot, leader: leader(of: slot))
   }
@@ -251,7 +251,7 @@ extension ProduceSender {
 
   /// Gives up the records for a new request, whose time has run out while they waited for others.
   func expire(_ run: ProduceRun, _ turn: ProduceScheduler.Turn) {
-    let request = Request(run: run, partition: partition(of: turn.slot), bytes: .empty)
+    let request = Request(run: run, partition: partition(of: turn.slot), batches: .none)
     let error = NewswireError(
       .deadlineExceeded,
       "records for partition \(request.partition) were not sent within \(options.deliveryTimeout): they have "

@@ -13,10 +13,10 @@ extension ProduceSender {
     if error.reason == .messageTooLarge, let bytes = error.metadata["max_message_bytes"].flatMap({ Int($0) }) {
       // The brokers count compressed bytes, the accumulator others.
       let uncompressed = request.run.batches.reduce(0) { $0 + $1.writer.sizeInBytes }
-      let ratio = max(1, Double(uncompressed) / Double(request.bytes.count))
+      let ratio = max(1, Double(uncompressed) / Double(request.sizeInBytes))
       shared.limitBatches(of: request.partition.topic, to: Int(Double(min(max(bytes, 0), 1 << 30)) * ratio))
     }
-    let sizes = parts.map(\.bytes.count)
+    let sizes = parts.map(\.sizeInBytes)
     let numbers = scheduler.divide(turn.slot, turn.number, into: sizes, leader: leader(of: turn.slot))
     requests[turn.number] = nil
     for (number, part) in zip(numbers, parts) { requests[number] = part }
@@ -30,30 +30,17 @@ extension ProduceSender {
   }
 
   /// One request for each batch. The sequence numbers stay the same.
-  private func batches(of request: Request) -> [Request]? {
-    var start = 0
-    var parts: [Request] = []
-    for batch in request.run.batches {
-      let rest = request.bytes[start..<request.bytes.count]
-      guard
-        let header = try? rest.withUnsafeBytes({ (bytes) throws(RecordBatchError) in
-          try RecordBatchHeader(decoding: bytes)
-        })
-      else { return nil }
-      start += header.sizeInBytes
-      parts.append(
-        Request(
-          run: ProduceRun(slot: request.run.slot, batches: [batch]), partition: request.partition,
-          bytes: rest[0..<header.sizeInBytes]))
+  private func batches(of request: Request) -> [Request] {
+    zip(request.run.batches, request.batches).map { batch, bytes in
+      Request(run: ProduceRun(slot: request.run.slot, batches: [batch]), partition: request.partition, batches: [bytes])
     }
-    return parts
   }
 
   /// Two requests, each with half the records of the only batch. The sequence numbers stay the same.
   private func halves(of request: Request) -> [Request]? {
     let batch = request.run.batches[0]
     let half = batch.writer.recordsCount / 2
-    return request.bytes.withUnsafeBytes { bytes -> [Request]? in
+    return request.batches[0].withUnsafeBytes { bytes -> [Request]? in
       guard let view = try? RecordBatchView(startOf: bytes),
         let records = try? view.decompressed(with: decompressRecords)
       else { return nil }
@@ -67,8 +54,8 @@ extension ProduceSender {
             storage: part.storage, start: 0, writer: part.writer, firstNumber: batch.firstNumber + Int64(first),
             ordinal: batch.ordinal + Int64(first), openedAt: batch.openedAt)
           let run = ProduceRun(slot: request.run.slot, batches: [sealed])
-          let bytes = run.finished(codec: options.codec, compressor: compressor, producer: stamp)
-          parts.append(Request(run: run, partition: request.partition, bytes: bytes))
+          let batches = run.finished(codec: options.codec, compressor: compressor, producer: stamp)
+          parts.append(Request(run: run, partition: request.partition, batches: batches))
           stamp = stamp?.advanced(by: count)
         }
         return parts

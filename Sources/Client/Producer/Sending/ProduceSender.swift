@@ -14,16 +14,19 @@ final class ProduceSender {
   final class Request {
     let run: ProduceRun
     let partition: TopicPartition
-    var bytes: ByteSlice
+    /// The bytes of each of the run's batches.
+    var batches: SmallArray<ByteSlice>
+    let sizeInBytes: Int
     /// Set if it was last sent through another broker, which may have tried several leaders.
     var detour: (since: Instant, around: Int32, relay: Int32?)?
     /// The outcome, kept until all earlier requests have been reported.
     var result: Result<RecordMetadata, NewswireError>?
 
-    init(run: ProduceRun, partition: TopicPartition, bytes: ByteSlice) {
+    init(run: ProduceRun, partition: TopicPartition, batches: SmallArray<ByteSlice>) {
       self.run = run
       self.partition = partition
-      self.bytes = bytes
+      self.batches = batches
+      sizeInBytes = batches.reduce(0) { $0 + $1.count }
     }
   }
 
@@ -311,7 +314,7 @@ final class ProduceSender {
 
   private func send(_ turn: ProduceScheduler.Turn) {
     if turn.isNew, let run = shared.take(turn.slot) {
-      sendNew(run.joined(in: shared.pool), turn)
+      sendNew(run, turn)
     } else if let request = requests[turn.number] {
       send(request, turn)
     } else {
@@ -323,9 +326,9 @@ final class ProduceSender {
     let slot = turn.slot
     guard loop.now - run.openedAt < options.deliveryTimeout else { return expire(run, turn) }
     let producer = stamp(slot, run.recordsCount)
-    let bytes = run.finished(codec: options.codec, compressor: compressor, producer: producer)
-    scheduler.took(slot, turn.number, bytes: bytes.count)
-    let request = Request(run: run, partition: partition(of: slot), bytes: bytes)
+    let batches = run.finished(codec: options.codec, compressor: compressor, producer: producer)
+    let request = Request(run: run, partition: partition(of: slot), batches: batches)
+    scheduler.took(slot, turn.number, bytes: request.sizeInBytes)
     requests[turn.number] = request
     if !isTrimScheduled { trimLater() }
     goOn(slot)
@@ -337,11 +340,11 @@ final class ProduceSender {
     let timeout = min(options.requestTimeout, max(left, .milliseconds(1)))
     let message = NewswireV1.ProduceRequest(
       topic: request.partition.topic, partition: request.partition.partition, acks: acks,
-      timeout: .init(timeout), batches: .bytes(request.bytes))
+      timeout: .init(timeout), batches: Payload(request.batches))
     let route = link.route(to: turn.broker)
     request.detour = route.isDirect ? nil : (loop.now, turn.broker, route.relay)
     let attempt = scheduler.attempts(turn.slot, turn.number)
-    if route.isDirect, options.repeatsSafely, SharedProduceStream.suits(request.bytes),
+    if route.isDirect, options.repeatsSafely, SharedProduceStream.suits(message.batches),
       let stream = link.produceStream(to: turn.broker, on: route.channel)
     {
       return stream.send(message, timeout: timeout + Self.answerPatience) { self.answered(turn, attempt, $0) }

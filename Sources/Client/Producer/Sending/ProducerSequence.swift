@@ -25,20 +25,19 @@ struct ProducerSequence: Hashable {
   }
 }
 
-extension ByteSlice {
+extension SmallArray<ByteSlice> {
   /// A copy of these batches, with sequence numbers starting at `producer`.
-  func renumbered(from producer: ProducerStamp) -> ByteSlice {
-    let storage = ByteStorage(capacity: count)
-    let copy = UnsafeMutableRawBufferPointer(start: storage.base, count: count)
-    withUnsafeBytes { copy.copyMemory(from: $0) }
-    var stamp = producer
-    var position = 0
-    while let header = try? RecordBatchHeader(decoding: UnsafeRawBufferPointer(rebasing: copy[position...])) {
-      let batch = UnsafeMutableRawBufferPointer(rebasing: copy[position..<position + header.sizeInBytes])
-      RecordBatchStamp.stampProducer(batch, stamp)
-      stamp = stamp.advanced(by: header.recordsCount)
-      position += header.sizeInBytes
+  func renumbered(from producer: ProducerStamp) -> Self {
+    var (copies, stamp) = (Self.none, producer)
+    for batch in self {
+      let copy = batch.withUnsafeBytes(ByteSlice.init(copying:))
+      copy.withUnsafeBytes { bytes in
+        guard let header = try? RecordBatchHeader(decoding: bytes) else { preconditionFailure("not a finished batch") }
+        RecordBatchStamp.stampProducer(UnsafeMutableRawBufferPointer(mutating: bytes), stamp)
+        stamp = stamp.advanced(by: header.recordsCount)
+      }
+      copies.append(copy)
     }
-    return ByteSlice(storage, count: count)
+    return copies
   }
 }

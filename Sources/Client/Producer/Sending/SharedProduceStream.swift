@@ -43,7 +43,7 @@ final class SharedProduceStream: ClientStreamHandler {
   }
 
   /// True for requests that are small enough to gain from a stream.
-  static func suits(_ batches: ByteSlice) -> Bool { batches.count <= requestBytesMax }
+  static func suits(_ batches: Payload) -> Bool { batches.count <= requestBytesMax }
 
   /// False once it is time for the next stream. One that has failed is not replaced sooner, because whatever ended it,
   /// such as a lack of memory, does less harm to separate calls.
