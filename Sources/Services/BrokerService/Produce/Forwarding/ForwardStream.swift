@@ -10,8 +10,6 @@ final class ForwardStream: StreamHandler, DeferredWork {
   typealias Request = NewswireInternalV1.ForwardRequest
 
   static let writesMax = 1024
-  /// The caller keeps its copy of the request until it has the headers. From this size on, that is worth a packet.
-  private static let confirmedBytesMin = 64 << 10
 
   private let call: StreamCall<Request, NewswireInternalV1.ForwardResponse>
   private let calls: BrokerCalls
@@ -38,7 +36,6 @@ final class ForwardStream: StreamHandler, DeferredWork {
     }
     unanswered = batches.count
     Self.countMemory(ofParts: batches.count)
-    if request.batches.count >= Self.confirmedBytesMin { call.sendHeaders() }
     var write = NewswireV1.ProduceRequest(
       topicID: request.topicID, acks: request.acks, timeout: request.timeout, leaderEpoch: request.leaderEpoch)
     for index in batches.indices {
