@@ -68,8 +68,8 @@ public struct ProducerOptions: Sendable {
   public var stickyBytes = 512 << 10
   /// The maximum size of a record in bytes. The topic's `max.message.bytes` also applies, and half of `bufferBytes`.
   public var recordBytesMax = 1 << 20
-  /// The memory for unacknowledged records, in bytes. When it is full, callers wait. It can be exceeded by 3%, or by one
-  /// record that is larger than a batch.
+  /// The memory for unacknowledged records, in bytes. When it is full, callers wait. It can be exceeded by 3%, or by the
+  /// memory for one record that is larger than a batch.
   /// Memory is taken as needed, and freed when it has not been used for five to ten seconds.
   public var bufferBytes = 64 << 20
   /// The maximum number of requests in flight to one broker. Each partition has at most five of them, or one if records
