@@ -159,8 +159,10 @@ struct RecordAccumulatorTests {
     var run = rig.accumulator.take(0)
     #expect(run?.recordsCount == 100)
     #expect(run?.batches.first?.storage !== run?.batches.last?.storage)
-    #expect(try rig.values(run).joined().compactMap { $0 } == sent)
-    run = nil
+    var finished = run?.finished(codec: .none, compressor: noCompressor) ?? .none
+    #expect(finished.map(\.storage?.base) == run?.batches.map(\.storage.base))
+    #expect(try finished.flatMap { try records(of: $0).joined() }.map(\.value) == sent)
+    (run, finished) = (nil, .none)
     #expect(rig.pool.outstandingBytes == 0)
   }
 

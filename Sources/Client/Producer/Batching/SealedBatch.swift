@@ -31,8 +31,7 @@ struct SealedBatch {
       records.copyBytes(from: packed)
       (used, size) = (codec, RecordBatchHeader.byteCount + packed.count)
     }
-    writer.finish(
-      UnsafeMutableRawBufferPointer(rebasing: memory[..<size]), codec: used, sizeInBytes: size, producer: producer)
+    writer.finish(memory, codec: used, sizeInBytes: size, producer: producer)
     return ByteSlice(storage, offset: start, count: size)
   }
 }

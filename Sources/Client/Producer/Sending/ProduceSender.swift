@@ -16,7 +16,6 @@ final class ProduceSender {
     let partition: TopicPartition
     /// The bytes of each of the run's batches.
     var batches: SmallArray<ByteSlice>
-    let sizeInBytes: Int
     /// Set if it was last sent through another broker, which may have tried several leaders.
     var detour: (since: Instant, around: Int32, relay: Int32?)?
     /// The outcome, kept until all earlier requests have been reported.
@@ -26,8 +25,9 @@ final class ProduceSender {
       self.run = run
       self.partition = partition
       self.batches = batches
-      sizeInBytes = batches.reduce(0) { $0 + $1.count }
     }
+
+    var sizeInBytes: Int { batches.reduce(0) { $0 + $1.count } }
   }
 
   private static let sweepInterval: Duration = .seconds(1)
