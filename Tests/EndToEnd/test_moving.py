@@ -309,6 +309,10 @@ def test_an_unclean_election_is_done_only_by_who_accepts_the_loss(tmp_path, name
             for process in paused.values():
                 os.kill(process, signal.SIGCONT)
         wait_until_settled(cluster, name, [[1, 2, 3]])
+        # A partition that has a leader keeps it, so the log tells of one election only.
+        again = stubs.coordinator.ElectLeadersRequest(partitions=[{"topic": name}], kind="ELECTION_KIND_UNCLEAN")
+        assert not cluster.coordinator().ElectLeaders(again, timeout=20).partitions[0].HasField("log_end_offset")
+        assert (cluster.data / "run/coordinator-1.log").read_text().count('"unclean election"') == 1
         began = time.monotonic()
         _, complaint = loser.communicate(b"without what was before\n", timeout=60)
         assert loser.returncode == 1 and b"has lost records that were acknowledged" in complaint, complaint

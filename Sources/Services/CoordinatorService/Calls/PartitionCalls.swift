@@ -77,9 +77,11 @@ extension AdminCalls {
   }
 
   private func logUnclean(_ elected: API.ElectedLeader) {
-    guard elected.error == nil else { return }
+    // A partition that had a leader has kept it, and lost nothing.
+    guard let end = elected.logEndOffset else { return }
     logger.notice(
-      "unclean election", ["partition": "\(elected.topic)-\(elected.partition)", "leader": "\(elected.leaderID)"])
+      "unclean election",
+      ["partition": "\(elected.topic)-\(elected.partition)", "leader": "\(elected.leaderID)", "log_end": .init(end)])
   }
 
   private func place(of target: ElectLeaders.Target, in image: MetadataImage) -> TopicPartition? {
