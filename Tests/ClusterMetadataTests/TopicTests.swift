@@ -288,7 +288,9 @@ struct TopicTests {
     #expect(topic.configuration.segmentBytesMax == 2048)
     #expect(topic.configuration.retention == TopicConfiguration.default.retention)
     let both = AlterTopics.Change(topic: .name("orders"), set: ["flush": "os"], unset: ["flush"])
-    #expect(try alter(&cluster, both).refusal?.reason == .invalidConfiguration)
+    #expect(
+      try alter(&cluster, both).refusal == Refusal(.invalidConfiguration, "flush is both set and reset", field: "flush")
+    )
     let unknown = AlterTopics.Change(topic: .name("orders"), unset: ["colour"])
     #expect(try alter(&cluster, unknown).refusal?.reason == .invalidConfiguration)
   }

@@ -179,10 +179,11 @@ extension Draft {
     var overrides = topic.overrides
     for key in change.unset {
       // A later version may have set a key that this one does not know.
-      guard TopicConfigurationKey(rawValue: key) != nil || topic.overrides[key] != nil, change.set[key] == nil else {
-        throw Refusal(
-          .invalidConfiguration, "\"\(key.cut(toBytes: 100))\" is not a topic configuration, or is both set and unset",
-          field: key)
+      guard TopicConfigurationKey(rawValue: key) != nil || topic.overrides[key] != nil else {
+        throw Refusal(.invalidConfiguration, "there is no topic configuration \"\(key.cut(toBytes: 100))\"", field: key)
+      }
+      guard change.set[key] == nil else {
+        throw Refusal(.invalidConfiguration, "\(key) is both set and reset", field: key)
       }
       overrides[key] = nil
     }
