@@ -69,7 +69,7 @@ public struct GroupDescription: Hashable, Sendable {
   /// The total lag in records, or nil if the group has no partitions or the lag of any is unknown, as without a leader.
   public var lag: Int64? {
     let known = progress.compactMap(\.lagRecords)
-    return known.isEmpty || known.count < progress.count ? nil : known.reduce(0, +)
+    return known.isEmpty || known.count < progress.count ? nil : known.reduce(0, &+)
   }
 
   init(_ message: NewswireV1.GroupDescription) {

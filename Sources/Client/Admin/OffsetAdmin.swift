@@ -156,6 +156,9 @@ extension Admin {
           failure = error.reason == .deadlineExceeded ? lateness ?? error : error
           continue
         }
+        guard all.elementsEqual(members, by: { $0.error != nil || $0.partition == $1.0 }) else {
+          throw NewswireError(.internal, "broker \(leader) has answered for other partitions than it was asked for")
+        }
         for found in all {
           if let error = found.error.map({ NewswireError($0) }) {
             guard error.isRetriable || error.suggestsStaleMetadata else { throw error }

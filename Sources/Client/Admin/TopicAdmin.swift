@@ -163,8 +163,7 @@ extension Admin {
   /// The only item in the answer to a call about one item.
   func only<Item>(_ items: [Item]) throws -> Item {
     guard items.count == 1 else {
-      throw NewswireError(
-        .init(rawValue: "INTERNAL"), "the cluster answered with \(items.count) items where one was asked for")
+      throw NewswireError(.internal, "the cluster answered with \(items.count) items where one was asked for")
     }
     return items[0]
   }

@@ -105,8 +105,8 @@ struct GroupMember {
     state = .member
     epoch = answer.epoch
     assignment = answer.assignment
-    heartbeatInterval = answer.heartbeatInterval
-    sessionTimeout = answer.sessionTimeout
+    if answer.heartbeatInterval > .zero { heartbeatInterval = answer.heartbeatInterval }
+    if answer.sessionTimeout > .zero { sessionTimeout = answer.sessionTimeout }
     lastContact = sentAt
     failures = 0
 

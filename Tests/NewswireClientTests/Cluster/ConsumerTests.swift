@@ -293,6 +293,16 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("an offset of a partition that another leader was asked for is refused")
+  func otherPartition() async throws {
+    try await FakeCluster.with(brokers: 2, partitions: 2) { cluster, client in
+      cluster.lead("t", 1, by: 2)
+      cluster.state.withLock { $0.listedPartition = 1 }
+      let error = await #expect(throws: NewswireError.self) { try await client.admin.listOffsets(topic: "t", .latest) }
+      #expect(error?.reason == .internal)
+    }
+  }
+
   @Test("a partition that does not exist is not waited for")
   func missingPartition() async throws {
     let (cluster, client) = try await filled(1)

@@ -67,6 +67,8 @@ final class FakeCluster: Sendable {
     var consumeChecked = 0
     /// Where a bit is flipped in the next batches that are sent, one each.
     var flippedBytes: [Int] = []
+    /// The partition that answers to `ListOffsets` name, whichever was asked for.
+    var listedPartition: Int32?
   }
 
   let state = Mutex(State())

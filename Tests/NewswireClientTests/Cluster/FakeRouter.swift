@@ -114,7 +114,8 @@ extension FakeCluster {
           try checkLeader(asked.topic, Int(asked.partition), at: id, context)
           let log = state.withLock { $0.topics[asked.topic]!.logs[Int(asked.partition)] }
           let offset = if case .earliest = asked.at { log.start } else { log.end }
-          return .init(topic: asked.topic, partition: asked.partition, offset: offset)
+          let partition = state.withLock { $0.listedPartition } ?? asked.partition
+          return .init(topic: asked.topic, partition: partition, offset: offset)
         })
     }
   }

@@ -42,6 +42,14 @@ struct GroupMemberTests {
     #expect(member.epoch == 3)
   }
 
+  @Test("times that are not positive are not believed", arguments: [Duration.zero, .seconds(-315_576_000_000)])
+  func absurdTimes(time: Duration) {
+    var member = member()
+    let absurd = GroupMember.Answer(epoch: 1, assignment: [p[0], p[1]], heartbeatInterval: time, sessionTimeout: time)
+    let next = sent(member.answered(2, absurd, now: .ms(5000)))
+    #expect(next?.wait == .seconds(5) && next?.timeout == .seconds(10))
+  }
+
   @Test("what is taken away is owned until it has been let go, and only then said to be free")
   func revokes() {
     var member = member()

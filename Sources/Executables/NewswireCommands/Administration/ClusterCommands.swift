@@ -68,7 +68,7 @@ enum ClusterCommands {
           let logs = held.logs.filter { $0.folder?.path == folder.path }
           folders.add(
             "\(node.id)", folder.path, bytesText(folder.totalBytes), bytesText(folder.freeBytes), "\(logs.count)",
-            bytesText(logs.reduce(0) { $0 + $1.sizeBytes }), folder.error.map { "\($0)" } ?? "ok")
+            bytesText(logs.reduce(0) { $0 &+ $1.sizeBytes }), folder.error.map { "\($0)" } ?? "ok")
         }
         values.append(json(node, held))
       } catch let error as NewswireError {

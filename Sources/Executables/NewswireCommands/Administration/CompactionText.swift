@@ -24,20 +24,20 @@ enum CompactionText {
     if let error = run.error { return "\(rest); last cleaning failed: \(error.message)" }
     guard let ended = run.endedMs else {
       // The bytes read add up over all passes, whose number is not known in advance.
-      guard run.passes == 0 else { return "\(rest); cleaning to \(run.targetEndOffset), pass \(run.passes + 1)" }
+      guard run.passes == 0 else { return "\(rest); cleaning to \(run.targetEndOffset), pass \(run.passes &+ 1)" }
       // Dirty data is read twice: first to collect the keys, then to clean it.
-      let all = Double(run.passBytes + run.passDirtyBytes)
+      let all = Double(run.passBytes &+ run.passDirtyBytes)
       let done = all > 0 ? min(1, Double(run.readBytes) / all) : 0
       return "\(rest); cleaning to \(run.targetEndOffset), \(percent(done)) done"
     }
     guard run.passes > 0, compaction.cleanedEndOffset >= run.targetEndOffset else {
       return "\(rest); last cleaning was interrupted"
     }
-    let seconds = Double(max(0, ended - run.startedMs)) / 1000
+    let seconds = Double(max(0, ended &- run.startedMs)) / 1000
     // Each pass counts the records again.
     let removed = run.passes == 1 ? "of \(run.recordCount) records in" : "records in \(run.passes) passes and"
     return "\(rest); last cleaning removed \(run.removedCount) \(removed) \(Double(Int(seconds * 10)) / 10) s, "
-      + "\(ageText(now - ended)) ago"
+      + "\(ageText(now &- ended)) ago"
   }
 
   private static func percent(_ part: Double) -> String { "\(Int(max(0, min(1, part)) * 100 + 0.5))%" }

@@ -80,7 +80,7 @@ enum GroupCommands {
   private static func lagText(_ group: GroupDescription) -> String {
     let (known, count) = (group.progress.compactMap(\.lagRecords), group.progress.count)
     guard known.count < count else { return shown(group.lag) }
-    return "at least \(known.reduce(0, +)); unknown in \(count - known.count) of \(count) partitions"
+    return "at least \(known.reduce(0, &+)); unknown in \(count - known.count) of \(count) partitions"
   }
 
   private static func json(_ group: GroupDescription) -> JSON {

@@ -88,7 +88,7 @@ enum PartitionCommands {
         let leading = partition.leaderLog(among: replicas)
         let first = leading?.logStartOffset
         let end = leading?.highWatermark
-        let count = leading.map { $0.highWatermark - $0.logStartOffset }
+        let count = leading.map { $0.highWatermark &- $0.logStartOffset }
         let problems = survey.problems(of: partition, in: name)
         let row = [
           "\(partition.partition)", shown(partition.leader), "\(partition.leaderEpoch)", shown(first), shown(end),

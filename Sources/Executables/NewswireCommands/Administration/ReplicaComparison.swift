@@ -72,7 +72,7 @@ struct ReplicaComparison: Sendable {
         move(to: start, &next)
         continue
       }
-      comparedBytes += piece.sizeBytes
+      comparedBytes &+= piece.sizeBytes
       next = piece.offsets.upperBound
       if let error = piece.error {
         leaveOut(measure, as: .damaged(from: next, error.message))
@@ -145,7 +145,8 @@ struct ReplicaComparison: Sendable {
     let start = piece.offsets.lowerBound
     if let error = other.error {
       // The replica cannot be asked again, because damage is repaired as soon as it is found.
-      let before = other.sizeBytes == 0 ? nil : await sum(measure, start..<other.offsets.upperBound)
+      let isEmpty = other.sizeBytes == 0 || other.offsets.upperBound < start
+      let before = isEmpty ? nil : await sum(measure, start..<other.offsets.upperBound)
       let isSame = before?.isSame(as: other) ?? true
       leaveOut(broker, as: isSame ? .damaged(from: other.offsets.upperBound, error.message) : .differs(from: start))
       return

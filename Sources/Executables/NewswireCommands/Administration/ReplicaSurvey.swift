@@ -43,7 +43,7 @@ struct ReplicaSurvey {
         problems[broker] = "does not answer"
       } else if !partition.inSyncReplicas.contains(broker), let log = replicas[broker], let end, end > log.logEndOffset
       {
-        problems[broker] = "behind by \(end - log.logEndOffset) offsets"
+        problems[broker] = "behind by \(end &- log.logEndOffset) offsets"
       }
     }
     return problems

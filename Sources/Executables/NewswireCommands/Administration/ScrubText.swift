@@ -15,7 +15,7 @@ enum ScrubText {
       let part = log.sizeBytes > 0 ? min(1, Double(scrub.readBytes) / Double(log.sizeBytes)) : 1
       parts.append("\(Int(part * 100))% read")
     }
-    if let ended = scrub.endedMs { parts.append("\(ageText(now - ended)) ago") }
+    if let ended = scrub.endedMs { parts.append("\(ageText(now &- ended)) ago") }
     if scrub.mendedCount > 0 { parts.append("\(scrub.mendedCount) files repaired") }
     return parts.isEmpty ? "not yet" : parts.joined(separator: ", ")
   }

@@ -149,7 +149,7 @@ enum VerifyCommand {
           report.words(of: broker))
       }
     }
-    let bytes = reports.reduce(0) { $0 + $1.comparedBytes }
+    let bytes = reports.reduce(0) { $0 &+ $1.comparedBytes }
     let equal = reports.count(where: \.isEqual)
     return table.text + "\n\(equal) of \(reports.count) partitions are equal on all their replicas; "
       + "\(bytesText(bytes)) compared with each other replica\n"
@@ -178,7 +178,7 @@ struct ReplicaReport: Sendable {
 
   /// How many indexes and manifests the broker has repaired meanwhile.
   private func repairedCount(at broker: Int32) -> Int64 {
-    max(0, (afterwards[broker]?.scrub?.mendedCount ?? 0) - (logs[broker]?.scrub?.mendedCount ?? 0))
+    max(0, (afterwards[broker]?.scrub?.mendedCount ?? 0) &- (logs[broker]?.scrub?.mendedCount ?? 0))
   }
 
   /// True if all replicas are known to be identical.

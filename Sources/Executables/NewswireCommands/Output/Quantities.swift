@@ -1,7 +1,7 @@
 /// A readable size such as `1.5 MB`.
 func bytesText(_ bytes: Int64) -> String {
   let units: [(String, Double)] = [("TB", 1e12), ("GB", 1e9), ("MB", 1e6), ("kB", 1e3)]
-  guard let unit = units.first(where: { Double(abs(bytes)) >= $0.1 }) else { return "\(bytes) B" }
+  guard let unit = units.first(where: { Double(bytes.magnitude) >= $0.1 }) else { return "\(bytes) B" }
   return "\(fixed(Double(bytes) / unit.1, 1)) \(unit.0)"
 }
 
