@@ -244,9 +244,10 @@ ANSWERS = {
 def mends(replicas, leader, name, wrong):
     """The follower first gets something invalid, then the right data, which it must have in the end."""
     topic = create(replicas, name, FAKE, 1)
-    place = (topic, 0)
+    place, ends = (topic, 0), []
 
     def script(asked, count):
+        ends.append(asked.log_end_offset)
         if count < 2:
             return wrong(asked, place)
         if asked.log_end_offset:
@@ -255,6 +256,7 @@ def mends(replicas, leader, name, wrong):
 
     leader.scripts[topic] = script
     until("the follower holds the record", lambda: leader.held.get(topic) == 1, 40)
+    assert HUGE not in ends
     described = replicas.broker().DescribeLogs(stubs.broker.DescribeLogsRequest(), timeout=10)
     log = next(log for log in described.logs if log.topic_id == topic)
     assert (log.log_start_offset, log.log_end_offset, log.error.reason) == (0, 1, "")

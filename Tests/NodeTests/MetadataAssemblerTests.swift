@@ -1,6 +1,7 @@
 import ClusterMetadata
 import Model
 import Testing
+import Transport
 
 @testable import Node
 
@@ -39,6 +40,14 @@ struct MetadataAssemblerTests {
       #expect(seen?.endOffset == end)
     }
     #expect(told.take([], committed: MetadataOffset(3)) == nil)
+  }
+
+  @Test("a topic without partitions is not believed")
+  func empty() throws {
+    var told = MetadataAssembler(MetadataImage())
+    let image = told.take(try topics(0..<1), committed: MetadataOffset(1))
+    let status = #expect(throws: Status.self) { try image?.checkTopics(since: MetadataImage()) }
+    #expect(status?.message == "the metadata feed has no partitions for the topic topic-0")
   }
 
   @Test("a snapshot is seen when it is complete, and what follows it as ever")

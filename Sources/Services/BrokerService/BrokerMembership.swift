@@ -92,9 +92,10 @@ struct BrokerMembership: MembershipCalls {
   /// Warns if the broker's clock differs from the coordinator's. The broker's clock decides when records are old enough
   /// to be deleted.
   private func compareClocks(_ coordinatorMs: Int64, sentAt sent: Instant) {
+    guard coordinatorMs > 0 else { return }
     let under = (monotonicNow() - sent).milliseconds
     let ahead = wallClock().rawValue - coordinatorMs
-    guard coordinatorMs > 0, ahead > Self.clockToleranceMs + under || ahead < -Self.clockToleranceMs else { return }
+    guard ahead > Self.clockToleranceMs + under || ahead < -Self.clockToleranceMs else { return }
     logger.once(
       key: "clock", .warning,
       "this clock and the coordinator's differ: records may be deleted too early or too late; set both by NTP",

@@ -116,6 +116,8 @@ extension NewswireInternalV1.ReplicateResponse {
       return (position, .refused(Refusal(ErrorReason(rawValue: reason) ?? .internal, reasonText)))
     }
     if let beginAtOffset {
+      // No log gets that far, and one that began there would run out of offsets.
+      guard beginAtOffset < 1 << 62 else { throw MalformedDelivery("a log cannot begin at offset \(beginAtOffset)") }
       let start = Offset(beginAtOffset)
       return (position, .beginAt(start, producers: try earlierProducers(start)))
     }

@@ -69,19 +69,30 @@ public struct MetadataReplica: Sendable {
       let committed = MetadataOffset(response.committedOffset)
       if response.snapshot {
         let part = MetadataAssembler.Part(isFirst: response.snapshotStart, isLast: response.snapshotEnd)
-        if let image = told.take(snapshot: records, part, endOffset: base) { view.publish(image) }
+        if let image = told.take(snapshot: records, part, endOffset: base) { try publish(image) }
       } else {
         guard base == told.image.endOffset else {
           throw Status(.internal, "the metadata feed skips from offset \(told.image.endOffset) to \(base)")
         }
-        if let image = told.take(records, committed: committed) { view.publish(image) }
+        if let image = told.take(records, committed: committed) { try publish(image) }
         if let bytes = response.records.last { last = LastRecord(end: told.image.endOffset, bytes: bytes) }
       }
     }
   }
+
+  private func publish(_ image: MetadataImage) throws(Status) {
+    try image.checkTopics(since: view.image)
+    view.publish(image)
+  }
 }
 
 extension MetadataImage {
+  /// Throws if a topic has no partitions, which everything else relies on. The feed is then read again from `earlier` on.
+  func checkTopics(since earlier: MetadataImage) throws(Status) {
+    guard let empty = topicChanges(since: earlier).changed.first(where: \.partitions.isEmpty) else { return }
+    throw Status(.internal, "the metadata feed has no partitions for the topic \(empty.name)")
+  }
+
   /// False for a cluster without user topics, which may have been created by accident: nodes must be able to leave it.
   var isInUse: Bool { topics(limit: 2).contains { !$0.name.isInternal } }
 }
