@@ -47,10 +47,7 @@ class Machines:
 
     def __enter__(self):
         try:
-            self.network.start()
-            if not self.network.can_cut:
-                self.use_proxies(self.network.why_not)
-            self.make_certificates()
+            self.connect_machines()
             for machine in MACHINES:
                 self.folder(machine).mkdir(parents=True, exist_ok=True)
                 self.mount_disk(machine)
@@ -73,6 +70,12 @@ class Machines:
         for disk in self.disks.values():
             disk.unmount(keeps=kind is not None)
         self.network.stop()
+
+    def connect_machines(self):
+        self.network.start()
+        if not self.network.can_cut:
+            self.use_proxies(self.network.why_not)
+        self.make_certificates()
 
     def mount_disk(self, machine):
         if machine in BROKERS and self.disk_megabytes:

@@ -44,19 +44,11 @@ def holds(pid, inode):
     return False
 
 
-class Proxies:
-    """One proxy for each machine. `cut(a, b)` holds back what a sends to b."""
+class Loopback:
+    """A network in which each machine listens behind its public port, for whatever stands there."""
 
-    def __init__(self, ports, pids):
-        """`ports` are the public ports of the machines. `pids()` returns their current processes."""
+    def __init__(self, ports):
         self.ports = ports
-        self.pids = pids
-        self.lost = set()
-        self.loop = asyncio.new_event_loop()
-        self.thread = threading.Thread(target=self.run, daemon=True)
-        self.ready = threading.Event()
-
-    # ---- as a network
 
     def address(self, machine):
         return HOST
@@ -66,6 +58,24 @@ class Proxies:
 
     def prefix_of(self, machine):
         return []
+
+    def stop(self):
+        pass
+
+
+class Proxies(Loopback):
+    """One proxy for each machine. `cut(a, b)` holds back what a sends to b."""
+
+    def __init__(self, ports, pids):
+        """`ports` are the public ports of the machines. `pids()` returns their current processes."""
+        super().__init__(ports)
+        self.pids = pids
+        self.lost = set()
+        self.loop = asyncio.new_event_loop()
+        self.thread = threading.Thread(target=self.run, daemon=True)
+        self.ready = threading.Event()
+
+    # ---- as a network
 
     def start(self):
         self.thread.start()

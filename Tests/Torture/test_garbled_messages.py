@@ -8,14 +8,16 @@ import random
 import signal
 import subprocess
 
+from Harness.records import COMPACT
 from Torture.callers import THREADS, UPKEEP, Callers, run_threads
-from Torture.garbling import CLIENT, GarbledMachines
+from Torture.garbling import GarbledMachines
 from Torture.machines import MACHINES
+from Torture.relays import CLIENT
 
 LINES = b"".join(b"%d:%s\n" % (number % 50, b"x" * (number % 7) ** 4) for number in range(300))
 CLIENTS = [
     "produce news",
-    "produce news --key-separator : --compression lz4",
+    "produce prices --key-separator : --compression lz4",
     "produce news --idempotence off --batch-bytes 1KiB",
     "produce news --partition 0 --batch-bytes 1KiB",
     "consume news --from beginning --until-end",
@@ -28,6 +30,7 @@ ADMINISTRATION = [
     "topics list", "topics describe news", "topics create other --partitions 2", "topics delete other",
     "topics alter news --config segment.bytes=20000",
     "partitions list news", "partitions list --unhealthy", "partitions describe news", "partitions verify news",
+    "partitions describe prices", "partitions verify prices",
     "partitions delete-records news --before 3s", "partitions delete-records news:0 --before end --dry-run",
     "partitions reassign news:0=2,3,1", "partitions reassign news:0=1,2",
     "partitions elect", "partitions elect --unclean news:1",
@@ -49,7 +52,7 @@ def run_command(cluster, words):
             errors = process.communicate(timeout=60)[1]
         finally:
             process.kill()
-    assert process.returncode >= 0 or process.returncode == -signal.SIGTERM, (words, errors.decode(errors="replace"))
+    assert process.returncode >= 0 or process.returncode == -signal.SIGTERM, f"{words}: {errors.decode(errors='replace')}"
     return process.returncode
 
 
@@ -62,8 +65,9 @@ def test_a_client_survives_wrong_answers(scratch, seed):
             command = f"{chance.choice(ADMINISTRATION)} --output {chance.choice(['table', 'json'])}"
             statuses.add(run_command(cluster, chance.choice([command, chance.choice(CLIENTS)]).split()))
 
-    with GarbledMachines(scratch, seed) as cluster:
+    with GarbledMachines(scratch, seed, environment={**UPKEEP, "NEWSWIRE_SCRUB_INTERVAL": "5s"}) as cluster:
         assert cluster.create_topic("news", 3, 3) is None
+        assert cluster.create_topic("prices", 1, 3, **COMPACT) is None
         cluster.is_garbled = lambda sender, receiver: receiver == CLIENT
         run_threads(run_commands, 12, random.Random(seed), cluster.choose_shares, every_seconds=2)
         cluster.check_alive()

@@ -80,7 +80,8 @@ class CheckingCallers(Callers):
         self.outcomes[method.name, reason or error.code().name] += 1
         assert reason != "INTERNAL", error
         assert reason or error.code() == grpc.StatusCode.UNAVAILABLE or not is_patient, error
-        assert not is_patient or "the deadline passed before the call was done" not in error.details() or method.name.startswith("Produce"), error
+        # A write may set itself a shorter limit.
+        assert not (is_patient and reason == "DEADLINE_EXCEEDED") or method.name.startswith("Produce"), error
 
 
 def check_topic(cluster, topic, ledger):
