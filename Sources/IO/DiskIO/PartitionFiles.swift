@@ -269,7 +269,7 @@ struct PartitionFiles: LogStorage, Sendable {
     return Self.damage(ofFileAt: file, "the file is missing")
   }
 
-  /// Runs `work`, which only reads a log that is in service, and repeats it after an I/O error. A second one counts as
+  /// Runs `work`, which only reads the log, and repeats it after an I/O error. A second one counts as
   /// damage of this replica, not as a failure of the disk, if that could read another file after each: it is a bad
   /// sector, or a checksum of the file system.
   func blamingBadSectors<Answer>(_ work: () throws(LogFailure) -> Answer) throws(LogFailure) -> Answer {

@@ -316,8 +316,10 @@ public final class LogFolder: Sendable {
     }
     // Thousands of logs may be opened that are not written to soon, and those of a damaged one would never be closed.
     defer { files.forgetAll() }
-    let recovered = try Recovery(partition: partition, configuration: configuration, now: now)
-      .perform(on: OpeningFiles(files: files, others: others))
+    let recovered = try files.blamingBadSectors { () throws(LogFailure) in
+      try Recovery(partition: partition, configuration: configuration, now: now)
+        .perform(on: OpeningFiles(files: files, others: others))
+    }
     // The killed process may have replaced the manifest without syncing the folder.
     if !recovered.report.wasClean, others?.leftovers.areDurable != true { try SystemCalls.syncFolder(files.path) }
     let writer = LogWriter(files: files)
