@@ -28,6 +28,7 @@ WEIGHTS = {
     "AlterTopics": 4, "DeleteRecords": 2, "ReassignPartitions": 2, "AllocateProducer": 0.5, "DrainBroker": 0.3,
     "DeleteTopics": 0.2,
 }  # fmt: skip
+# Retention and compaction happen within a test.
 UPKEEP = {"NEWSWIRE_RETENTION_CHECK_INTERVAL": "1s", "NEWSWIRE_COMPACTION_CHECK_INTERVAL": "1s"}
 
 

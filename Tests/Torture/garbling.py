@@ -56,7 +56,8 @@ def changed(value, field, chance):
         return value + chance.choice([-100, -2, -1, 1, 2, 100])
     if field.type == FieldDescriptor.TYPE_BYTES and value and chance.random() < 0.7:
         at = chance.randrange(min(len(value), chance.choice([17, 64, len(value)])))
-        return chance.choice([value[:at], value * 2, value[:at] + bytes([value[at] ^ 1 << chance.randrange(8)]) + value[at + 1 :]])
+        flipped = bytes([value[at] ^ 1 << chance.randrange(8)])
+        return chance.choice([value[:at], value * 2, value[:at] + flipped + value[at + 1 :]])
     if field.type == FieldDescriptor.TYPE_DOUBLE:
         return chance.choice([float("nan"), float("inf"), -1e300, 1e300])
     return chance.choice(ABSURD.get(field.type, [0]))

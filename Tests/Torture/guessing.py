@@ -98,7 +98,7 @@ class Guess:
         self.random, self.knowledge = random, knowledge
         self.absurdity = self.one(0, 0, 0, 0, 0.01, 0.03, 0.1)
         self.group = self.one(*GROUPS)
-        # Some calls work only for a group without members.
+        # The first group has so few members that it is often empty, which some calls need.
         self.member = f"member-{self.random.randrange(GROUPS.index(self.group) + 1)}"
         self.membership = knowledge.members.get((self.group, self.member))
         self.producer = self.one(*knowledge.producers)
@@ -124,6 +124,7 @@ class Guess:
     def fill(self, message):
         chosen = {self.one(*oneof.fields, None) for oneof in message.DESCRIPTOR.oneofs}
         for field in message.DESCRIPTOR.fields:
+            # Without these two, most writes would be refused.
             if field.containing_oneof is not None and field not in chosen and field.name not in ("partition", "key"):
                 continue
             if is_map(field):
@@ -139,10 +140,10 @@ class Guess:
         return message
 
     def fill_list(self, items, field):
-        is_optional = field.name in ("assignments", "epochs", "headers", "keys", "reset_configs", "states")
-        count = self.one(0, 0, 0, 0, 0, 1, 1, 2) if is_optional else self.one(1, 1, 1, 2, 3, 12 if field.name == "records" else 1)
-        if field.name == "epochs" and self.chance(0.8):
-            count = min(count, 1)
+        if field.name in ("assignments", "epochs", "headers", "keys", "reset_configs", "states"):
+            count = 0 if self.chance(0.7) else self.one(1, 1, 1, 2)
+        else:
+            count = self.one(1, 1, 1, 2, 3, 12 if field.name == "records" else 1)
         if field.name == "owned" and self.membership and self.chance(0.8):
             items.extend(self.membership.assignment)
         elif field.name == "replicas" and self.chance(0.9):

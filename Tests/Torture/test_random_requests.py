@@ -35,11 +35,13 @@ class Ledger:
     def __init__(self):
         self.records = {}
         self.comparisons = 0
+        self.conflicts = []
 
     def note(self, topic_id, partition, offset, found):
         place, content = (topic_id, partition, offset), hash((found.key, found.value))
         self.comparisons += place in self.records
-        assert self.records.setdefault(place, content) == content, f"another record at {place}"
+        if self.records.setdefault(place, content) != content:
+            self.conflicts.append(place)
 
     def note_write(self, request, answer):
         # Others can be lost, or pass for the retry of different records.
@@ -108,10 +110,13 @@ def check_what_is_left(cluster, ledger):
     cluster.kill(*MACHINES)
     for machine in MACHINES:
         cluster.start(machine)
+    # A broker that was removed while it was down has to register again.
+    describe = cluster.metadata().DescribeCluster
+    until("all nodes known", lambda: len(again(describe, metadata.DescribeClusterRequest()).nodes) == len(MACHINES))
     for number in 1, 2, 3:
         request = coordinator.DrainBrokerRequest(broker_id=number, cancel=True)
         again(cluster.coordinator().DrainBroker, request)
-    until("all nodes", cluster.is_serving)
+    until("all nodes at work", cluster.is_serving)
     for described in cluster.metadata().DescribeTopics(metadata.DescribeTopicsRequest(), timeout=20).topics:
         check_topic(cluster, described.topic, ledger)
     for listed in again(cluster.groups().ListGroups, groups.ListGroupsRequest()).groups:
@@ -135,3 +140,5 @@ def test_random_requests_harm_nobody(scratch, seed):
         print(f"{callers.outcomes.total()} outcomes of {len(callers.outcomes)} kinds")
         check_what_is_left(cluster, callers.ledger)
         assert callers.ledger.comparisons > 0
+        # A random call may have elected a replica that lacked records.
+        assert not callers.ledger.conflicts or '"unclean election"' in cluster.log("coordinator-1").read_text()
