@@ -11,6 +11,7 @@ struct PartitionEnds: Sendable {
   /// As many as `ListOffsets` takes.
   private static let partitionsPerCallMax = 10_000
   private static let timeout = Duration.seconds(5)
+  private static let retryAfter = Duration.milliseconds(100)
   let view: MetadataView
   let channels: NodeChannels
 
@@ -35,6 +36,21 @@ struct PartitionEnds: Sendable {
       for await part in group { answers.merge(part) { $1 } }
       return answers
     }
+  }
+
+  /// The same, but asks again until `deadline` where that may help, as after a change of leader.
+  func offsets(
+    of places: [TopicPartition], _ question: Question, retryingUntil deadline: Instant, on loop: EventLoop
+  ) async -> [TopicPartition: Result<Offset?, Refusal>] {
+    var answers = await offsets(of: places, question, on: loop)
+    while monotonicNow() + Self.retryAfter < deadline {
+      let open = places.filter {
+        if case .failure(let refusal) = answers[$0] { refusal.reason.entry.isRetriable } else { false }
+      }
+      guard !open.isEmpty, (try? await Task.sleep(for: Self.retryAfter)) != nil else { break }
+      answers.merge(await offsets(of: open, question, on: loop)) { $1 }
+    }
+    return answers
   }
 
   /// The timestamp of the record at `offset`; nil if it cannot be read.

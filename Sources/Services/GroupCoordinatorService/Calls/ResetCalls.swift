@@ -24,7 +24,7 @@ extension GroupCalls {
     let committed = try await committedOffsets(group, shard)
     let (named, unknown) = try places(request.topics)
     let places = try request.topics.isEmpty ? placesRead(by: group, committed) : named
-    let targets = await targets(places, to, committed, context.loop)
+    let targets = await targets(places, to, committed, context)
     let resets = targets.compactMap { target in
       (try? target.offset.get()).map { OffsetReset(place: target.place, offset: $0) }
     }
@@ -82,14 +82,17 @@ extension GroupCalls {
   /// The target offsets, clamped to each log's start and end.
   private func targets(
     _ places: [TopicPartition], _ to: API.ResetOffsetsRequest.OneOfTo, _ committed: [TopicPartition: Offset],
-    _ loop: EventLoop
+    _ context: CallContext
   ) async -> [Target] {
-    let earliest = await ends.offsets(of: places, .earliest, on: loop)
-    let latest = await ends.offsets(of: places, .latest, on: loop)
-    var timed: [TopicPartition: Result<Offset?, Refusal>] = [:]
-    if case .timestampMs(let time) = to {
-      timed = await ends.offsets(of: places, .time(Timestamp(time)), on: loop)
+    // A failure leaves the group reset in part, so a failover is waited for. The caller needs time for the answer too.
+    let now = monotonicNow()
+    let deadline = now + min(.seconds(3), ((context.deadline ?? Instant(.max)) - now) / 2)
+    func lookUp(_ question: PartitionEnds.Question) async -> [TopicPartition: Result<Offset?, Refusal>] {
+      await ends.offsets(of: places, question, retryingUntil: deadline, on: context.loop)
     }
+    let (earliest, latest) = (await lookUp(.earliest), await lookUp(.latest))
+    var timed: [TopicPartition: Result<Offset?, Refusal>] = [:]
+    if case .timestampMs(let time) = to { timed = await lookUp(.time(Timestamp(time))) }
     return places.map { place in
       let offset = Result { () throws(Refusal) -> Offset in
         let unknown = Refusal(.leaderNotAvailable, "cannot get the partition's offsets")
