@@ -62,10 +62,17 @@ extension Admin {
   }
 
   /// Deletes groups and their offsets. The groups must have no members.
+  ///
+  /// After an attempt whose answer was lost, a group that does not exist counts as deleted.
   public func deleteGroups(_ names: [String], validateOnly: Bool = false) async throws -> [ItemResult<Void>] {
     let request = NewswireV1.DeleteGroupsRequest(groups: names, validateOnly: validateOnly)
-    let answer = try await cluster.call(.groupCoordinator, NewswireV1.GroupCoordinator.deleteGroups, request)
-    return answer.groups.map { ItemResult($0.group, $0.error, ()) }
+    var mayBeDeleted = false
+    let answer = try await cluster.call(
+      .groupCoordinator, NewswireV1.GroupCoordinator.deleteGroups, request, inDoubt: { mayBeDeleted = !validateOnly })
+    return answer.groups.map {
+      let isDeleted = mayBeDeleted && $0.error?.reason == NewswireError.Reason.unknownGroup.rawValue
+      return ItemResult($0.group, isDeleted ? nil : $0.error, ())
+    }
   }
 
   /// The group's committed offsets: for each partition, the offset of the next record to read.

@@ -70,16 +70,19 @@ final class Cluster: Sendable {
 
   /// Calls a node with the given role, or any node if nil. Retries as long as that can help and time remains.
   ///
-  /// Unless the call `isIdempotent`, it is not repeated once it may have taken effect.
+  /// Unless the call `isIdempotent`, it is not repeated once it may have taken effect. Else `inDoubt` is called then.
   func call<Request: Message, Answer: Message>(
     _ role: MetadataCache.Role?, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil,
-    isIdempotent: Bool = true
+    isIdempotent: Bool = true, inDoubt: () -> Void = {}
   ) async throws -> Answer {
     if role != nil { try await learnNodes(timeout) }
     return try await call({ $0.channels(role) }, method, request, timeout: timeout, isIdempotent: isIdempotent) {
       error in
-      guard isIdempotent || !error.leavesOutcomeUnknown || error.isUnprocessed else {
-        return NewswireError(.outcomeUnknown, "the call may or may not have taken effect: \(error.message)")
+      if error.leavesOutcomeUnknown, !error.isUnprocessed {
+        guard isIdempotent else {
+          return NewswireError(.outcomeUnknown, "the call may or may not have taken effect: \(error.message)")
+        }
+        inDoubt()
       }
       let isKnown = try await self.run(self.link) { link in role.map { !link.cache.nodes($0).isEmpty } ?? true }
       guard let role else { return error }

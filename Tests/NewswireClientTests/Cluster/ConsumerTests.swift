@@ -385,6 +385,15 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("a group that is gone after a lost answer has been deleted, and is unknown otherwise")
+  func deletedGroup() async throws {
+    try await FakeCluster.with { _, client in
+      try await client.admin.deleteGroup("g")
+      let error = await #expect(throws: NewswireError.self) { try await client.admin.deleteGroup("g") }
+      #expect(error?.reason == .unknownGroup)
+    }
+  }
+
   @Test("a deletion of everything names its offset, which is safe to repeat, and goes around an unreachable leader")
   func deletion() async throws {
     let (cluster, client) = try await filled(20, brokers: 2)

@@ -61,6 +61,8 @@ final class FakeCluster: Sendable {
     var inFlightMost = 0
     /// The answers to these are lost.
     var resetCalls = 0
+    /// The answer to the first of these is lost, and the others find no group.
+    var deleteGroupsCalls = 0
     var offsetFetches = 0
     var consumeOpened = 0
     /// How many of those asked for batches to be verified anew.

@@ -53,6 +53,14 @@ extension FakeCluster {
       state.withLock { $0.resetCalls += 1 }
       throw Status(.unavailable, "the answer is lost")
     }
+    router.unary(NewswireV1.GroupCoordinator.deleteGroups) { [self] request, _ in
+      let isFirst = state.withLock { state in
+        state.deleteGroupsCalls += 1
+        return state.deleteGroupsCalls == 1
+      }
+      if isFirst { throw Status(.unavailable, "the answer is lost") }
+      return .init(groups: request.groups.map { .init(group: $0, error: .init(reason: "UNKNOWN_GROUP")) })
+    }
     router.unary(NewswireV1.GroupCoordinator.commitOffsets) { [self] request, _ in
       while state.withLock({ $0.groups[request.group]?.holdsCommits == true }) {
         try await Task.sleep(for: .milliseconds(2))
