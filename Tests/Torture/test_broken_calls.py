@@ -1,4 +1,4 @@
-"""The torture test's load, while calls of all kinds are delayed, and broken off after any of their messages.
+"""Promises hold while calls of all kinds are delayed, and broken off after any of their messages.
 
 Cutting a cable ends all calls at once, and seldom between two particular messages. Here, hundreds end one by one.
 """
@@ -11,7 +11,7 @@ import grpc
 
 from Harness.admin import again
 from Harness.stubs import coordinator
-from Torture.callers import SECONDS
+from Torture.callers import SECONDS, run_threads
 from Torture.load import PARTITIONS, TOPIC, Torture
 from Torture.relays import Broken, RelayedMachines
 
@@ -20,15 +20,18 @@ class BreakingMachines(RelayedMachines):
     def __init__(self, folder, seed):
         super().__init__(folder)
         self.chance = random.Random(seed)
-        self.is_healed = True
+        # For how many of every three seconds messages are disturbed.
+        self.stormy_seconds = 0
+        self.never_late = set()
         # Until when each type of message is spared. So frequent ones still get through, and rare ones are met often.
         self.spared = collections.defaultdict(float)
         self.breaks = collections.Counter()
 
     def passed_on(self, messages, kind, sender, receiver):
         for data in messages:
-            if not self.is_healed and time.monotonic() > self.spared[kind] and self.chance.random() < 0.4:
-                self.spared[kind] = time.monotonic() + self.chance.choice([0.01, 0.1, 0.5, 1])
+            now = time.monotonic()
+            if now % 3 < self.stormy_seconds and now > self.spared[kind] and self.chance.random() < 0.4:
+                self.spared[kind] = now + self.chance.choice([0.01, 0.1, 0.5, 1])
                 self.disturb(kind, data)
             yield data
 
@@ -37,7 +40,7 @@ class BreakingMachines(RelayedMachines):
         if self.chance.random() < 0.3:
             return time.sleep(seconds)
         self.breaks[kind.name] += 1
-        is_late = kind.name.endswith("Request") and self.chance.random() < 0.5
+        is_late = kind.name.endswith("Request") and kind.name not in self.never_late and self.chance.random() < 0.5
         raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off", late=(data, seconds) if is_late else None)
 
 
@@ -56,14 +59,14 @@ def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
         try:
             torture.start()
             torture.wait_for_progress()
-            machines.is_healed, end = False, time.monotonic() + SECONDS
+            machines.stormy_seconds, end = 2, time.monotonic() + SECONDS
             while time.monotonic() < end:
                 # So that the calls for these changes are met too.
                 torture.group.change_members(chance, may_kill=False)
                 move_a_partition(machines, chance)
                 time.sleep(1)
                 torture.check()
-            machines.is_healed = True
+            machines.stormy_seconds = 0
             torture.wait_for_progress()
             torture.finish()
             torture.verify()
@@ -71,4 +74,48 @@ def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
         finally:
             torture.end()
     print(f"{torture.sent()} records, {machines.breaks.total()} breaks after {len(machines.breaks)} kinds of messages")
+    assert machines.breaks
+
+
+def live_once(machines, name):
+    """Takes a topic and a group from their creation to their deletion."""
+    numbers = list(range(200))
+
+    def run(command, stdin=None):
+        done = machines.run(*command.split(), stdin=stdin)
+        assert done.returncode == 0, f"{command}: {done.stderr}"
+        return done.stdout
+
+    def read(options):
+        return sorted(map(int, run(f"consume {name} --from beginning --until-end {options}").split()))
+
+    run(f"topics create {name} --partitions 3")
+    run(f"topics alter {name} --partitions 4")
+    run(f"produce {name} --key-separator : --batch-bytes 1KiB", stdin="".join(f"{each}:{each}\n" for each in numbers))
+    assert read("") == numbers
+    assert read(f"--group {name}") == numbers
+    assert read(f"--group {name}") == []
+    run(f"groups reset-offsets {name} --topic {name} --to earliest")
+    assert read(f"--group {name}") == numbers
+    run(f"partitions verify {name}")
+    run(f"partitions reassign {name}:0=3,2")
+    run(f"partitions delete-records {name} --before end")
+    assert read("") == []
+    run(f"groups delete {name}")
+    run(f"topics delete {name}")
+
+
+def test_commands_succeed_although_their_calls_break(scratch, seed):
+    def live(is_over, seed):
+        chance = random.Random(seed)
+        while not is_over():
+            live_once(machines, f"life-{chance.randrange(10**9)}")
+
+    with BreakingMachines(scratch, seed) as machines:
+        # Commands do not retry for ever.
+        machines.stormy_seconds = 1
+        # A late join costs a member its partitions, which is a known limit.
+        machines.never_late = {"HeartbeatRequest"}
+        run_threads(live, 6, random.Random(seed), machines.check_alive, every_seconds=1)
+    print(f"{machines.breaks.total()} breaks after {len(machines.breaks)} kinds of messages")
     assert machines.breaks
