@@ -70,7 +70,7 @@ final class Cluster: Sendable {
 
   /// Calls a node with the given role, or any node if nil. Retries as long as that can help and time remains.
   ///
-  /// Unless the call `isIdempotent`, it is not repeated once it may have taken effect. Else `inDoubt` is called then.
+  /// After an attempt that may have taken effect, it retries only if the call `isIdempotent`, and tells `inDoubt`.
   func call<Request: Message, Answer: Message>(
     _ role: MetadataCache.Role?, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil,
     isIdempotent: Bool = true, inDoubt: () -> Void = {}
