@@ -4,7 +4,7 @@ import grpc
 import pytest
 from google.protobuf.descriptor import FieldDescriptor
 
-from Harness.stubs import broker, coordinator, groups, metadata
+from Harness.stubs import broker, coordinator, groups, is_map, metadata
 
 ROLES = {"coordinator": coordinator, "broker": broker, "group-coordinator": groups}
 ENDS = {
@@ -20,10 +20,6 @@ SPANS = [(2**63 - 1, 0), (-(2**63), 0), (2**53, 999_999_999), (0, -(2**31)), (-1
 
 def is_repeated(field):
     return field.is_repeated if hasattr(field, "is_repeated") else field.label == FieldDescriptor.LABEL_REPEATED
-
-
-def is_map(field):
-    return field.message_type is not None and field.message_type.GetOptions().map_entry
 
 
 def values(field):

@@ -50,6 +50,10 @@ broker_grpc = module("broker_pb2_grpc")
 groups_grpc = module("group_coordinator_pb2_grpc")
 
 
+def is_map(field):
+    return field.message_type is not None and field.message_type.GetOptions().map_entry
+
+
 def error_info(error):
     """The `google.rpc.ErrorInfo` of a failed call; None if there is none."""
     for key, value in error.trailing_metadata() or ():

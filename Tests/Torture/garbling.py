@@ -10,7 +10,7 @@ from google.protobuf.message_factory import GetMessageClass
 from google.rpc import error_details_pb2, status_pb2
 
 from Harness import stubs
-from Torture.guessing import ABSURD, is_map
+from Torture.guessing import ABSURD
 from Torture.relays import Broken, RelayedMachines
 
 REASONS = re.findall(r'case \S+ = "([A-Z_]+)"', (stubs.ROOT / "Sources/Core/Model/ErrorCatalogue.swift").read_text())
@@ -41,7 +41,7 @@ def any_refusal(chance):
 def places(message):
     """Every field of a message and of those within it, whether it is set or not."""
     for field in message.DESCRIPTOR.fields:
-        if is_map(field):
+        if stubs.is_map(field):
             continue
         yield message, field
         if field.message_type is not None and (field.is_repeated or message.HasField(field.name)):

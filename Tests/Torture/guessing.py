@@ -9,6 +9,7 @@ import time
 from google.protobuf.descriptor import FieldDescriptor
 
 from Harness import bombs, kafka
+from Harness.stubs import is_map
 
 TOPICS = [f"topic-{number}" for number in range(5)]
 GROUPS = [f"group-{number}" for number in range(4)]
@@ -42,10 +43,6 @@ ABSURD = {
         "-1", "__consumer_offsets",
     ],
 }  # fmt: skip
-
-
-def is_map(field):
-    return field.message_type is not None and field.message_type.GetOptions().map_entry
 
 
 def now_ms():
