@@ -141,12 +141,7 @@ public struct TopicConfiguration: Hashable, Sendable {
   public init(overrides: [String: String]) throws(Refusal) {
     var checked: [TopicConfigurationKey: String] = [:]
     for (name, value) in overrides.sorted(by: { $0.key < $1.key }) {
-      guard let key = TopicConfigurationKey(rawValue: name) else {
-        let known = TopicConfigurationKey.allCases.map(\.rawValue).joined(separator: ", ")
-        throw Refusal(
-          .invalidConfiguration, "there is no topic configuration \"\(name.cut(toBytes: 100))\", only \(known)",
-          field: name)
-      }
+      let key = try TopicConfigurationKey(named: name, field: name)
       try key.check(value)
       checked[key] = value
     }

@@ -18,6 +18,17 @@ public enum TopicConfigurationKey: String, CaseIterable, Sendable, CustomStringC
 
   /// The name as users write it.
   public var description: String { rawValue }
+
+  /// The setting called `name`. Refuses an unknown one with `INVALID_CONFIGURATION` for `field`, and lists the known ones.
+  public init(named name: String, field: String) throws(Refusal) {
+    guard let key = Self(rawValue: name) else {
+      let known = Self.allCases.map(\.rawValue).joined(separator: ", ")
+      throw Refusal(
+        .invalidConfiguration, "there is no topic configuration \"\(name.cut(toBytes: 100))\", only \(known)",
+        field: field)
+    }
+    self = key
+  }
 }
 
 extension TopicConfigurationKey {

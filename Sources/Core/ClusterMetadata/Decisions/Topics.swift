@@ -179,9 +179,7 @@ extension Draft {
     var overrides = topic.overrides
     for key in change.unset {
       // A later version may have set a key that this one does not know.
-      guard TopicConfigurationKey(rawValue: key) != nil || topic.overrides[key] != nil else {
-        throw Refusal(.invalidConfiguration, "there is no topic configuration \"\(key.cut(toBytes: 100))\"", field: key)
-      }
+      if topic.overrides[key] == nil { _ = try TopicConfigurationKey(named: key, field: key) }
       guard change.set[key] == nil else {
         throw Refusal(.invalidConfiguration, "\(key) is both set and reset", field: key)
       }

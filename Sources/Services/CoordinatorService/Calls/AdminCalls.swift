@@ -126,8 +126,8 @@ struct AdminCalls {
   private func describeConfigs(_ request: API.DescribeConfigsRequest) throws -> API.DescribeConfigsResponse {
     let image = view.image
     if !request.topics.isEmpty { try checkCount(request.topics.count, "topics") }
-    let wanted = try request.keys.isEmpty ? TopicConfigurationKey.allCases : request.keys.map(key)
-    let keys = Set(wanted).sorted { $0.rawValue < $1.rawValue }
+    let named = try request.keys.map { try TopicConfigurationKey(named: $0, field: "keys") }
+    let keys = Set(named.isEmpty ? TopicConfigurationKey.allCases : named).sorted { $0.rawValue < $1.rawValue }
     guard !request.topics.isEmpty else {
       return API.DescribeConfigsResponse(topics: [API.TopicConfigs(configs: keys.map { entry($0, overrides: [:]) })])
     }
@@ -142,13 +142,6 @@ struct AdminCalls {
           topic: topic.name.description, topicID: topic.id.bytes,
           configs: keys.map { entry($0, overrides: topic.overrides) })
       })
-  }
-
-  private func key(_ name: String) throws(Refusal) -> TopicConfigurationKey {
-    guard let key = TopicConfigurationKey(rawValue: name) else {
-      throw Refusal(.invalidConfiguration, "there is no topic configuration \"\(name)\"", field: "keys")
-    }
-    return key
   }
 
   private func entry(_ key: TopicConfigurationKey, overrides: [String: String]) -> API.ConfigEntry {
