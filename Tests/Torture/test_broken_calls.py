@@ -4,12 +4,15 @@ Cutting a cable ends all calls at once, and seldom between two particular messag
 """
 
 import collections
+import itertools
 import random
 import time
 
 import grpc
+from google.protobuf.message_factory import GetMessageClass
 
 from Harness.admin import again
+from Harness.cluster import until
 from Harness.stubs import coordinator
 from Torture.callers import SECONDS, run_threads
 from Torture.load import PARTITIONS, TOPIC, Torture
@@ -75,6 +78,43 @@ def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
             torture.end()
     print(f"{torture.sent()} records, {machines.breaks.total()} breaks after {len(machines.breaks)} kinds of messages")
     assert machines.breaks
+
+
+class ShortReplication(RelayedMachines):
+    """Ends each call for replication at the first message for which `is_last` holds, and notes when calls begin."""
+
+    def __init__(self, folder, is_last):
+        super().__init__(folder, environment={"NEWSWIRE_LOOPS": "1"})
+        self.is_last = is_last
+        # By leader and follower.
+        self.beginnings = collections.defaultdict(list)
+
+    def passed_on(self, messages, kind, sender, receiver):
+        if kind.name != "ReplicateResponse":
+            yield from messages
+            return
+        self.beginnings[sender, receiver].append(time.monotonic())
+        for data in messages:
+            yield data
+            if self.is_last(GetMessageClass(kind).FromString(data)):
+                raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off")
+
+    def shortest_late_pause(self, meanwhile):
+        """In seconds, once there have been enough calls for the backoff to have reached its maximum."""
+        assert self.create_topic(TOPIC, 1, 2) is None
+        beginnings = self.beginnings[tuple(f"broker-{each}" for each in self.partitions(TOPIC)[0].replicas)]
+        until("ten calls", lambda: meanwhile() and len(beginnings) >= 10, 60)
+        return min(later - earlier for earlier, later in itertools.pairwise(beginnings[6:]))
+
+
+def test_a_follower_calls_again_at_once_if_its_broken_call_has_brought_batches(scratch):
+    with ShortReplication(scratch, is_last=lambda response: response.batches) as machines:
+        assert machines.shortest_late_pause(lambda: machines.run("produce", TOPIC, stdin="a\n").returncode == 0) < 0.9
+
+
+def test_a_follower_backs_off_from_calls_that_bring_nothing(scratch):
+    with ShortReplication(scratch, is_last=lambda response: True) as machines:
+        assert machines.shortest_late_pause(lambda: True) > 0.9
 
 
 def live_once(machines, name):

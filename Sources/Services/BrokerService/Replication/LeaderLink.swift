@@ -41,7 +41,7 @@ final class LeaderLink: DeferredWork {
 
   private static let messagesMax = 5_000
   private static let pauses = Duration.milliseconds(50)...Duration.seconds(1)
-  /// The backoff is reset after a call that lasted this long.
+  /// The backoff is reset after a call that lasted this long, or has brought batches.
   private static let goodAfter = Duration.seconds(2)
 
   let leader: BrokerID
@@ -54,6 +54,8 @@ final class LeaderLink: DeferredWork {
   /// The leader's process, its address and the channel to it.
   private var target: (epoch: BrokerEpoch, address: ListenerAddress, channel: Channel)?
   private var pause = pauses.lowerBound
+  /// True if the open call has brought batches. Writers wait during each pause, so calls that help are not held back.
+  private var hasDelivered = false
   /// Messages to send after the current event.
   private var pending: [NewswireInternalV1.ReplicaPosition] = []
   /// For each partition, the index in `pending` of its message about what it holds.
@@ -203,6 +205,7 @@ final class LeaderLink: DeferredWork {
   func connected(_ stream: LeaderStream) {
     guard case .opening(let current) = state, current === stream else { return }
     state = .open(stream, since: lane.loop.now)
+    hasDelivered = false
     for (_, follower) in followers.sorted(by: { $0.key < $1.key }) {
       follower.askingCredit = nil
       follower.partition.feedInterrupted(leader)
@@ -213,7 +216,7 @@ final class LeaderLink: DeferredWork {
     switch state {
     case .opening(let current) where current === stream: break
     case .open(let current, let since) where current === stream:
-      if lane.loop.now - since > Self.goodAfter { pause = Self.pauses.lowerBound }
+      if hasDelivered || lane.loop.now - since > Self.goodAfter { pause = Self.pauses.lowerBound }
     case .closed, .resting, .opening, .open: return
     }
     state = .closed
@@ -256,6 +259,7 @@ final class LeaderLink: DeferredWork {
       let delivery = try Delivery(message).following(on: partition.log.logEndOffset)
       let bytes = message.batches.count
       guard follower.intake.delivered(bytes, nextOffset: delivery.nextOffset) else { return }
+      if bytes > 0 { hasDelivered = true }
       lane.metrics.replicatedIn.add(bytes)
       partition.leaderDelivered(delivery)
       if let epoch = message.damagedBatchEpoch { salvage(message, LeaderEpoch(epoch), for: partition) }
