@@ -1,3 +1,5 @@
+import Glibc
+
 /// A decoder of external input that must survive any bytes.
 struct FuzzTarget: Sendable {
   /// Its name on the command line.
@@ -35,6 +37,14 @@ struct FuzzTarget: Sendable {
 func choice(_ bytes: UnsafeRawBufferPointer) -> (Int, UnsafeRawBufferPointer)? {
   guard let first = bytes.first else { return nil }
   return (Int(first), UnsafeRawBufferPointer(rebasing: bytes.dropFirst()))
+}
+
+/// A file with these bytes, open at its start. It is gone once it has been closed.
+func temporaryFile(_ bytes: UnsafeRawBufferPointer) -> UnsafeMutablePointer<FILE> {
+  guard let file = tmpfile(), pwrite(fileno(file), bytes.baseAddress, bytes.count, 0) == bytes.count else {
+    fatalError("cannot write a temporary file")
+  }
+  return file
 }
 
 /// Interprets bytes as consecutive parts, each preceded by its length in two bytes.

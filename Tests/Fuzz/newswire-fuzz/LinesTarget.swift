@@ -68,11 +68,8 @@ private func checkText(_ rest: UnsafeRawBufferPointer) {
 /// Every line must be returned as it is, up to the first one that is too long.
 private func checkLines(_ bytes: UnsafeRawBufferPointer) {
   let lineBytesMax = 100
-  guard let file = tmpfile(), write(fileno(file), bytes.baseAddress, bytes.count) == bytes.count else {
-    fatalError("cannot write a temporary file")
-  }
+  let file = temporaryFile(bytes)
   defer { fclose(file) }
-  lseek(fileno(file), 0, SEEK_SET)
   var expected = Array(bytes).split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
   if expected.last?.isEmpty == true { expected.removeLast() }
   let reader = LineReader(descriptor: fileno(file), lineBytesMax: lineBytesMax, bufferBytes: 16)
