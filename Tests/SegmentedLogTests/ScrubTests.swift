@@ -239,8 +239,10 @@ struct ScrubTests {
     try pass(host)
   }
 
-  @Test("what a cut has left unknown is known again once the indexes have been made anew")
-  func afterCut() throws {
+  @Test(
+    "what a cut has left unknown is known again once the indexes have been made anew, and not before they are written",
+    arguments: [false, true])
+  func afterCut(isDiskFull: Bool) throws {
     let host = try SimulatedHost(LogConfiguration(indexIntervalBytes: 100))
     for _ in 0..<6 { try host.append(batch(2, bytes: 60), epoch: 3) }
     try host.perform()
@@ -249,9 +251,23 @@ struct ScrubTests {
     let (active, now) = (try #require(host.log.segmentSummaries.last).id, host.now)
     host.ask { log, effects in log.closeSegment(active, now: now, into: &effects) }
     try host.perform()
-    #expect(try outcomes(host).filter { $0.indexes == .unknown }.map(\.reached.position.segment) == [active])
-    let rebuilt = try #require(host.log.indexRebuild(ofSegment: active)).perform(on: host.disk)
-    host.ask { log, effects in log.installIndexes(rebuilt, into: &effects) }
+    func rebuild() throws {
+      #expect(try outcomes(host).filter { $0.indexes == .unknown }.map(\.reached.position.segment) == [active])
+      let rebuilt = try #require(host.log.indexRebuild(ofSegment: active)).perform(on: host.disk)
+      host.ask { log, effects in log.installIndexes(rebuilt, into: &effects) }
+      try host.perform()
+    }
+    if isDiskFull {
+      host.disk.bytesMax = 0
+      try rebuild()
+      #expect(!host.failures.isEmpty)
+      host.disk.bytesMax = .max
+    }
+    try rebuild()
+    try pass(host)
+    // A later failure does not undo what has been written.
+    host.disk.bytesMax = 0
+    host.ask { log, effects in log.rewriteManifest(into: &effects) }
     try host.perform()
     try pass(host)
   }

@@ -68,11 +68,20 @@ extension SegmentedLog {
     else { return false }
     segments[index].offsetIndexBytes = rebuilt.offsets.count
     segments[index].timeIndexBytes = rebuilt.times.count
+    if segments[index].checksums == nil { segments[index].awaitsIndexes = true }
     segments[index].checksums = rebuilt.checksums
     effects.append(.replaceIndex(.offsetIndex(rebuilt.segment), bytes: rebuilt.offsets))
     effects.append(.replaceIndex(.timeIndex(rebuilt.segment), bytes: rebuilt.times))
     writeCheckpoint(into: &effects)
     return true
+  }
+
+  /// Settles rebuilt indexes. If they may not be written, their checksums are unknown again: the old files have not rotted.
+  mutating func settleIndexes(areWritten: Bool) {
+    for index in segments.indices where segments[index].awaitsIndexes {
+      segments[index].awaitsIndexes = false
+      if !areWritten { segments[index].checksums = nil }
+    }
   }
 
   /// Closes the segment if it is the active one, so that its indexes can be rebuilt.

@@ -20,6 +20,7 @@ extension SegmentedLog {
       if checkpoint.end.offset >= writtenEnd.offset { writtenEnd = checkpoint.end }
       if checkpoint.end.offset >= syncedEnd.offset { syncedEnd = checkpoint.end }
       pendingTruncation = nil
+      if checkpoint.number == checkpointsCount { settleIndexes(areWritten: true) }
       if case .stalled = state { (state, isMending) = (.open, isRemovalDeferred) }
     case .removed(let segments):
       let gone = Set(segments)
@@ -109,6 +110,7 @@ extension SegmentedLog {
     layout += 1
     // The files are truncated as well.
     mayHaveStaleTail = false
+    settleIndexes(areWritten: false)
     cleaned.truncate(to: point.place.offset)
     segments.removeAll { $0.base > point.place.segment.base }
     end = point.place

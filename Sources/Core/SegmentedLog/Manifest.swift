@@ -22,6 +22,8 @@ public struct Manifest: Hashable, Sendable {
     public var newest: TimestampedOffset?
     /// The checksums of its files; nil if unknown, as after a truncation. Since version 4.
     var checksums: SegmentChecksums?
+    /// True while `checksums`, unknown before, are those of rebuilt indexes that may not be written yet. Not stored.
+    var awaitsIndexes = false
 
     /// Its first offset.
     public var base: Offset { id.base }
