@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "CFaultyDisk.h"
 
+#include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -324,4 +325,35 @@ int unlink(const char *path) {
   struct fate fate;
   if (meets_a_rule(faulty_remove, -1, path, &fate) && fate.error != 0) return failed(fate.error);
   return (int)syscall(SYS_unlinkat, AT_FDCWD, path, 0);
+}
+
+int rmdir(const char *path) {
+  struct fate fate;
+  if (meets_a_rule(faulty_remove, -1, path, &fate) && fate.error != 0) return failed(fate.error);
+  return (int)syscall(SYS_unlinkat, AT_FDCWD, path, AT_REMOVEDIR);
+}
+
+int mkdir(const char *path, mode_t mode) {
+  struct fate fate;
+  if (meets_a_rule(faulty_make_folder, -1, path, &fate) && fate.error != 0) return failed(fate.error);
+  return mkdirat(AT_FDCWD, path, mode);
+}
+
+int stat(const char *path, struct stat *status) {
+  struct fate fate;
+  if (meets_a_rule(faulty_look, -1, path, &fate) && fate.error != 0) return failed(fate.error);
+  return fstatat(AT_FDCWD, path, status, 0);
+}
+
+int access(const char *path, int mode) {
+  struct fate fate;
+  if (meets_a_rule(faulty_look, -1, path, &fate) && fate.error != 0) return failed(fate.error);
+  return (int)syscall(SYS_faccessat, AT_FDCWD, path, mode);
+}
+
+DIR *opendir(const char *path) {
+  struct fate fate;
+  bool fails = meets_a_rule(faulty_list, -1, path, &fate) && fate.error != 0;
+  int fd = fails ? failed(fate.error) : (int)syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  return fd < 0 ? NULL : fdopendir(fd);
 }

@@ -26,11 +26,11 @@ final class Fault {
       switch self {
       case .broken, .none:
         faulty_open | faulty_read | faulty_write | faulty_sync | faulty_truncate | faulty_rename
-          | faulty_remove
+          | faulty_remove | faulty_look | faulty_list | faulty_make_folder
       case .torn: faulty_write
-      case .full: faulty_open | faulty_write | faulty_sync | faulty_truncate | faulty_rename
+      case .full: faulty_open | faulty_write | faulty_sync | faulty_truncate | faulty_rename | faulty_make_folder
       case .short, .interrupted: faulty_read | faulty_write
-      case .tooManyFiles: faulty_open
+      case .tooManyFiles: faulty_open | faulty_list
       case .held: faulty_sync
       }
     }
@@ -113,6 +113,7 @@ final class Fault {
     let names = [
       faulty_open: "open", faulty_read: "read", faulty_write: "write", faulty_sync: "sync",
       faulty_truncate: "truncate", faulty_rename: "rename", faulty_remove: "remove", faulty_status: "status",
+      faulty_look: "look", faulty_list: "list", faulty_make_folder: "make",
     ]
     guard let call = names[Int(report.call)] else { return nil }
     let name = URL(fileURLWithPath: file).lastPathComponent

@@ -66,7 +66,8 @@ struct FaultTests {
         // The log is fenced permanently, and every caller gets the reason.
         #expect(refused.allSatisfy { $0 == failure } && !refused.isEmpty, comment)
       } else {
-        #expect(state == .closed && (isOfReads || story.closeFailure != nil), comment)
+        // A log can do without a journal, whose files are looked at first.
+        #expect(state == .closed && (isOfReads || place == "look names" || story.closeFailure != nil), comment)
       }
       for failure in refused {
         #expect(failure.reason == .diskFailed && !failure.isTransient, comment)

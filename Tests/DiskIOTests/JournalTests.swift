@@ -173,6 +173,9 @@ struct JournalTests {
     for index in spoiled.map({ group * 4096 + $0 }) { bytes[index] ^= spoiled.count == 1 ? 1 : bytes[index] }
     try bytes.write(to: file)
     try next.folder().release()
+    let unreadable = Fault(.broken, "\(next.path)/\(LogFolder.lostWritesName)", calls: faulty_look)
+    #expect(throws: LogFailure.self) { try next.folder() }
+    unreadable.end()
     let again = try next.folder()
     #expect(again.hasLostWrites == (group < 2))
     #expect(

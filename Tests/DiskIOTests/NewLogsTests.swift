@@ -123,8 +123,8 @@ struct NewLogsTests {
   func everyCall(kind: Fault.Kind) async throws {
     let expected: Set<String> =
       switch kind {
-      case .broken: ["open .log", "write .new", "sync names", "rename .new"]
-      case .full: ["open .log", "write .new", "rename .new"]
+      case .broken: ["open .log", "write .new", "sync names", "rename .new", "make names"]
+      case .full: ["open .log", "write .new", "rename .new", "make names"]
       case .short, .interrupted: ["write .new"]
       case .tooManyFiles: ["open .log"]
       case .torn, .held, .none: []

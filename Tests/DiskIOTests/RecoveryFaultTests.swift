@@ -85,10 +85,13 @@ struct RecoveryFaultTests {
     let expected: Set<String> =
       switch kind {
       case .broken:
-        ["open lock", "read folder", "read manifest", "read .log", "sync .log", "truncate .log", "sync names"]
+        [
+          "open lock", "read folder", "read manifest", "read .log", "sync .log", "truncate .log", "sync names",
+          "look manifest", "list names",
+        ]
       case .full: ["sync .log"]
       case .short, .interrupted: ["read folder", "read manifest", "read .log"]
-      case .tooManyFiles: ["open lock", "open manifest", "open .log"]
+      case .tooManyFiles: ["open lock", "open manifest", "open .log", "list names"]
       case .torn, .held, .none: []
       }
     #expect(expected.isSubset(of: places), "only \(places.sorted())")

@@ -82,3 +82,12 @@ def test_a_coordinator_does_not_start_with_less_than_it_had(cluster, spoil):
     cluster.start(COORDINATOR)
     assert cluster.processes[COORDINATOR].wait(10) == 1
     del cluster.processes[COORDINATOR]
+
+
+def test_a_coordinator_does_not_start_if_it_cannot_tell_whether_it_has_a_backup(cluster):
+    cluster.kill(COORDINATOR)
+    # Looking at a link to itself fails, as on a bad disk.
+    (cluster.folder(COORDINATOR) / "data" / "backup").symlink_to("backup")
+    cluster.start(COORDINATOR)
+    assert cluster.processes.pop(COORDINATOR).wait(10) == 1
+    assert "data/backup" in cluster.log(COORDINATOR).read_text()

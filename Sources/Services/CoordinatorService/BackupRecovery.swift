@@ -10,9 +10,14 @@ internal import Observability
 struct RecoveryMark: Sendable {
   private let paths: [String]
 
-  init(in folder: String) { paths = ["backup", LogFolder.lostWritesName].map { "\(folder)/\($0)" } }
+  /// Throws if the disk cannot tell: a backup that passed for current would hand out epochs and ids again.
+  init(in folder: String) throws {
+    paths = try ["backup", LogFolder.lostWritesName].filter { try LogFolder.has($0, in: folder) }.map {
+      "\(folder)/\($0)"
+    }
+  }
 
-  var isPresent: Bool { paths.contains { access($0, F_OK) == 0 } }
+  var isPresent: Bool { !paths.isEmpty }
 
   /// Call it once the recovery is in the metadata. If a file stays, the next start recovers once more.
   func remove(_ logger: Logger) {

@@ -108,7 +108,7 @@ public final class CoordinatorNode: NodeService {
       throw Refusal(
         .clusterMismatch, "the data folder belongs to the cluster \"\(other)\", but this node to \"\(cluster)\"")
     }
-    let mark = RecoveryMark(in: environment.configuration.value(Keys.data))
+    let mark = try RecoveryMark(in: environment.configuration.value(Keys.data))
     host.execute { [isMarked = mark.isPresent, logger = environment.logger] host in
       host.onRecoveryBegun = { mark.remove(logger) }
       if isMarked { host.noteBackup() }

@@ -16,6 +16,10 @@ enum {
   faulty_status = 128,
   /// The flush that follows a sync of the whole disk on some file systems.
   faulty_second_flush = 256,
+  /// To ask whether a path exists, and what it is like.
+  faulty_look = 512,
+  faulty_list = 1024,
+  faulty_make_folder = 2048,
 };
 
 /// What befalls the calls of a rule.

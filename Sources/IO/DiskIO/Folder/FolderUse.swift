@@ -91,7 +91,7 @@ extension LogFolder {
   /// Records durably that `process` has registered under this broker epoch.
   public func confirm(_ process: UUID128, epoch: Int64) throws(LogFailure) {
     try note { $0.confirm(process, epoch) }
-    JournalReplay.forgetLoss(in: path)
+    forgetLostWrites()
   }
 
   /// Records durably that all logs have been closed.

@@ -46,6 +46,7 @@ public final class LogFolder: Sendable {
   /// For replicas restored at this start: when they were first set aside, by folder.
   private let asideSince = Mutex<[String: Int]>([:])
   private let lastUse: Mutex<FolderUse>
+  private let isLossNoted = Atomic(false)
   private let listed: ReplicaList
   private let lock: FolderLock
   private let cache: FileCache
@@ -66,7 +67,12 @@ public final class LogFolder: Sendable {
   private static let asideKept = 7 * 24 * 3600
 
   /// True if there is a disk folder at `path`, and not just the place where its disk should be mounted.
-  static func isPresent(at path: String) -> Bool { (try? SystemCalls.size(path + "/" + identityName)) != nil }
+  static func isPresent(at path: String) -> Bool { (try? has(identityName, in: path)) == true }
+
+  /// True if the folder at `path` has a file called `name`. Throws if the disk cannot tell.
+  public static func has(_ name: String, in path: String) throws(LogFailure) -> Bool {
+    try SystemCalls.size(path + "/" + name) != nil
+  }
 
   /// True if the disk of the folder at `path` answers a read. Blocks.
   static func isReadable(at path: String) -> Bool {
@@ -127,6 +133,7 @@ public final class LogFolder: Sendable {
     try requireOneFileSystem(partitions)
     try listed.read(with: partitions)
     try JournalReplay.run(on: cache.fileSystem)
+    isLossNoted.store(try Self.has(Self.lostWritesName, in: path), ordering: .relaxed)
     cache.reserve.keep()
   }
 
@@ -266,7 +273,12 @@ public final class LogFolder: Sendable {
   public func checkForStuckWrite() -> Int { cache.progress.look() }
 
   /// True if a replay found writes lost, so logs may lack their last synced batches. Lasts until `confirm`.
-  public var hasLostWrites: Bool { JournalReplay.hasNotedLoss(in: path) }
+  public var hasLostWrites: Bool { isLossNoted.load(ordering: .relaxed) }
+
+  /// If the file stays, the next start only reports the loss once more.
+  func forgetLostWrites() {
+    if isLossNoted.exchange(false, ordering: .relaxed) { unlink(path + "/" + Self.lostWritesName) }
+  }
 
   // MARK: Partitions
 

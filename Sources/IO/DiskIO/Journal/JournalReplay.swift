@@ -13,11 +13,6 @@ struct JournalReplay {
   /// Without it, each file is synced on its own.
   private let disk: WholeDisk?
 
-  static func hasNotedLoss(in folder: String) -> Bool { access("\(folder)/\(LogFolder.lostWritesName)", F_OK) == 0 }
-
-  /// If this fails or does not last, the loss is only reported once more.
-  static func forgetLoss(in folder: String) { unlink("\(folder)/\(LogFolder.lostWritesName)") }
-
   /// Writes the contents of the folder's journals to its logs, syncs them, and deletes the journals.
   static func run(on fileSystem: FileSystem) throws(LogFailure) {
     let folder = fileSystem.folder
