@@ -21,7 +21,7 @@ class AilingDisk:
         }
 
     def fail(self, words):
-        """Makes calls fail from now on: "sync", "write" or "read"; with "once", only the first; with "hang", they wait."""
+        """Makes calls fail from now on, such as "sync" or "write read once". `ailing.c` lists the words."""
         beside = self.control.with_suffix(".new")
         beside.write_text(words)
         os.replace(beside, self.control)

@@ -11,10 +11,9 @@ import time
 import grpc
 from google.protobuf.message_factory import GetMessageClass
 
-from Harness.admin import again
 from Harness.cluster import until
-from Harness.stubs import coordinator
 from Torture.callers import SECONDS, run_threads
+from Torture.chores import live_once, move_a_partition
 from Torture.load import PARTITIONS, TOPIC, Torture
 from Torture.relays import Broken, RelayedMachines
 
@@ -45,13 +44,6 @@ class BreakingMachines(RelayedMachines):
         self.breaks[kind.name] += 1
         is_late = kind.name.endswith("Request") and kind.name not in self.never_late and self.chance.random() < 0.5
         raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off", late=(data, seconds) if is_late else None)
-
-
-def move_a_partition(machines, chance):
-    replicas = chance.sample([1, 2, 3], chance.choice([2, 3, 3]))
-    move = coordinator.PartitionReassignment(topic=TOPIC, partition=chance.randrange(PARTITIONS), replicas=replicas)
-    again(machines.coordinator().ReassignPartitions, coordinator.ReassignPartitionsRequest(partitions=[move]))
-    again(machines.coordinator().ElectLeaders, coordinator.ElectLeadersRequest())
 
 
 def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
@@ -115,34 +107,6 @@ def test_a_follower_calls_again_at_once_if_its_broken_call_has_brought_batches(s
 def test_a_follower_backs_off_from_calls_that_bring_nothing(scratch):
     with ShortReplication(scratch, is_last=lambda response: True) as machines:
         assert machines.shortest_late_pause(lambda: True) > 0.9
-
-
-def live_once(machines, name):
-    """Takes a topic and a group from their creation to their deletion."""
-    numbers = list(range(200))
-
-    def run(command, stdin=None):
-        done = machines.run(*command.split(), stdin=stdin)
-        assert done.returncode == 0, f"{command}: {done.stderr}"
-        return done.stdout
-
-    def read(options):
-        return sorted(map(int, run(f"consume {name} --from beginning --until-end {options}").split()))
-
-    run(f"topics create {name} --partitions 3")
-    run(f"topics alter {name} --partitions 4")
-    run(f"produce {name} --key-separator : --batch-bytes 1KiB", stdin="".join(f"{each}:{each}\n" for each in numbers))
-    assert read("") == numbers
-    assert read(f"--group {name}") == numbers
-    assert read(f"--group {name}") == []
-    run(f"groups reset-offsets {name} --topic {name} --to earliest")
-    assert read(f"--group {name}") == numbers
-    run(f"partitions verify {name}")
-    run(f"partitions reassign {name}:0=3,2")
-    run(f"partitions delete-records {name} --before end")
-    assert read("") == []
-    run(f"groups delete {name}")
-    run(f"topics delete {name}")
 
 
 def test_commands_succeed_although_their_calls_break(scratch, seed):

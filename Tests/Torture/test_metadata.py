@@ -89,5 +89,6 @@ def test_a_coordinator_does_not_start_if_it_cannot_tell_whether_it_has_a_backup(
     # Looking at a link to itself fails, as on a bad disk.
     (cluster.folder(COORDINATOR) / "data" / "backup").symlink_to("backup")
     cluster.start(COORDINATOR)
-    assert cluster.processes.pop(COORDINATOR).wait(10) == 1
+    assert cluster.processes[COORDINATOR].wait(10) == 1
+    del cluster.processes[COORDINATOR]
     assert "data/backup" in cluster.log(COORDINATOR).read_text()
