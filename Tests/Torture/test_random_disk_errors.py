@@ -23,6 +23,7 @@ from Torture.load import IN_SYNC_WITHIN, PARTITIONS, TOPIC, Torture
 from Torture.machines import BROKERS, Machines
 
 KEEPERS = ("coordinator-1", *BROKERS)
+LINES = "".join(f"{key}:{'x' * 500}\n" for key in range(40))
 
 
 class Ailment(NamedTuple):
@@ -46,6 +47,8 @@ class AilingMachines(Machines):
     def __init__(self, folder):
         super().__init__(folder)
         self.ailing = {machine: AilingDisk(self.folder(machine) / "data") for machine in KEEPERS}
+        # The size of each log when its machine was last restarted.
+        self.log_sizes = {}
 
     def start(self, machine):
         disk = self.ailing[machine].environment if machine in KEEPERS else {}
@@ -60,7 +63,17 @@ class AilingMachines(Machines):
         process = self.processes[machine]
         process.send_signal(how)
         assert process.wait(60) in (0, 1, -how), self.last_words(machine, f"ended with {process.returncode}")
+        self.log_sizes[machine] = self.log(machine).stat().st_size
         self.start(machine)
+
+    def gives_up_starting(self, machine):
+        process = self.processes[machine]
+
+        def is_ready():
+            return b'"ready"' in self.log(machine).read_bytes()[self.log_sizes[machine] :]
+
+        until(f"the end of {machine}'s start", lambda: process.poll() is not None or is_ready())
+        return process.poll() is not None
 
     def is_healthy(self):
         done = self.run("partitions", "list", "--unhealthy", "--output", "json")
@@ -85,7 +98,7 @@ class AilingMachines(Machines):
         for machine in victims:
             self.ailing[machine].work()
         for machine in victims:
-            if ailment.fails_disk or (machine in restarted and self.processes[machine].poll() is not None):
+            if ailment.fails_disk or (machine in restarted and self.gives_up_starting(machine)):
                 self.restart(machine, chance.choice([signal.SIGKILL, signal.SIGTERM]))
 
 
@@ -97,20 +110,27 @@ class Churn:
         self.is_over = False
         self.kept_keys = set()
         assert machines.create_topic("prices", 2, 3, **COMPACT) is None
+        until("a first write", self.write_prices)
 
     def run(self, command, stdin=None):
         done = self.machines.run(*command.split(), "--timeout", "2s", stdin=stdin)
         assert done.returncode >= 0, f"{command}: {done.stderr}"
         return done.returncode == 0
 
+    def write_prices(self):
+        """Writes a key that compaction must keep, among others that are written again and again."""
+        key = f"key-{self.chance.randrange(10**9)}"
+        is_written = self.run("produce prices --key-separator :", f"{key}:1\n{LINES}")
+        if is_written:
+            self.kept_keys.add(key)
+        return is_written
+
     def go_on(self):
         while not self.is_over:
-            key, topic = f"key-{self.chance.randrange(10**9)}", f"short-{self.chance.randrange(3)}"
-            lines = "".join(f"{each}:{'x' * 500}\n" for each in [key, *range(40)])
-            if self.run("produce prices --key-separator :", lines):
-                self.kept_keys.add(key)
+            self.write_prices()
+            topic = f"short-{self.chance.randrange(3)}"
             self.run(f"topics create {topic} --partitions 3 --config segment.bytes=4096 --config retention.ms=2000")
-            self.run(f"produce {topic} --batch-bytes 2KiB", lines)
+            self.run(f"produce {topic} --batch-bytes 2KiB", LINES)
             moved = f"{self.chance.choice([TOPIC, 'prices', topic])}:{self.chance.randrange(2)}"
             replicas = self.chance.sample("123", self.chance.choice([2, 3, 3]))
             self.run(f"partitions reassign {moved}={','.join(replicas)}")
@@ -119,7 +139,7 @@ class Churn:
     def verify(self):
         done = self.machines.run(*"consume prices --from beginning --until-end --key-separator :".split())
         assert done.returncode == 0, done.stderr
-        assert self.kept_keys and self.kept_keys <= {line.partition(":")[0] for line in done.stdout.splitlines()}
+        assert self.kept_keys <= {line.partition(":")[0] for line in done.stdout.splitlines()}
 
 
 @pytest.mark.parametrize("ailment", AILMENTS.values(), ids=AILMENTS)

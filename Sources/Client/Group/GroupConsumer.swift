@@ -93,7 +93,7 @@ public final class GroupConsumer: Sendable {
   ///
   /// A reader has one second to finish its current record; after that, the record is delivered again to another member.
   /// Cancelling the task stops the waiting, but the member still leaves. It also leaves if the last commit fails; that
-  /// error is thrown.
+  /// error is thrown. If the group cannot be told within five seconds, the member counts until its session expires.
   ///
   /// The listener is told without waiting for its earlier calls, which may be the ones that are closing the member. If
   /// it closes the member again then, that returns at once.

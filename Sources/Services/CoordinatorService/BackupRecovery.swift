@@ -12,9 +12,8 @@ struct RecoveryMark: Sendable {
 
   /// Throws if the disk cannot tell: a backup that passed for current would hand out epochs and ids again.
   init(in folder: String) throws {
-    paths = try ["backup", LogFolder.lostWritesName].filter { try LogFolder.has($0, in: folder) }.map {
-      "\(folder)/\($0)"
-    }
+    let names = try ["backup", LogFolder.lostWritesName].filter { try LogFolder.has($0, in: folder) }
+    paths = names.map { "\(folder)/\($0)" }
   }
 
   var isPresent: Bool { !paths.isEmpty }
