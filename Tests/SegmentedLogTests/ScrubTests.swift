@@ -255,6 +255,7 @@ struct ScrubTests {
       #expect(try outcomes(host).filter { $0.indexes == .unknown }.map(\.reached.position.segment) == [active])
       let rebuilt = try #require(host.log.indexRebuild(ofSegment: active)).perform(on: host.disk)
       host.ask { log, effects in log.installIndexes(rebuilt, into: &effects) }
+      #expect(try !outcomes(host).contains { $0.indexes == .damaged })
       try host.perform()
     }
     if isDiskFull {

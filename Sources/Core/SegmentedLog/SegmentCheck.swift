@@ -179,7 +179,7 @@ extension SegmentedLog {
         id: segment.id, end: stop, offsetIndexBytes: offsetIndexBytes, timeIndexBytes: timeIndexBytes),
       start: start, bytesMax: bytesMax, epochs: epochs, version: version,
       records: isClosed || stop == end ? segment.checksums?.records : nil, isClosed: isClosed,
-      indexes: isClosed ? segment.checksums : isCheckpointed ? checkpoint.checksums : nil)
+      indexes: segment.awaitsIndexes ? nil : isClosed ? segment.checksums : isCheckpointed ? checkpoint.checksums : nil)
   }
 
   /// True if everything that `check` covers is still part of the log: not truncated, deleted or replaced.
