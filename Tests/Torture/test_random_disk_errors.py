@@ -66,14 +66,15 @@ class AilingMachines(Machines):
         self.log_sizes[machine] = self.log(machine).stat().st_size
         self.start(machine)
 
-    def gives_up_starting(self, machine):
+    def has_started_badly(self, machine):
+        """True if it has given up, or serves without one of its folders."""
         process = self.processes[machine]
 
-        def is_ready():
-            return b'"ready"' in self.log(machine).read_bytes()[self.log_sizes[machine] :]
+        def logged():
+            return self.log(machine).read_bytes()[self.log_sizes[machine] :]
 
-        until(f"the end of {machine}'s start", lambda: process.poll() is not None or is_ready())
-        return process.poll() is not None
+        until(f"the end of {machine}'s start", lambda: process.poll() is not None or b'"ready"' in logged())
+        return process.poll() is not None or b"disk folder left out" in logged()
 
     def is_healthy(self):
         done = self.run("partitions", "list", "--unhealthy", "--output", "json")
@@ -98,7 +99,7 @@ class AilingMachines(Machines):
         for machine in victims:
             self.ailing[machine].work()
         for machine in victims:
-            if ailment.fails_disk or (machine in restarted and self.gives_up_starting(machine)):
+            if ailment.fails_disk or (machine in restarted and self.has_started_badly(machine)):
                 self.restart(machine, chance.choice([signal.SIGKILL, signal.SIGTERM]))
 
 
