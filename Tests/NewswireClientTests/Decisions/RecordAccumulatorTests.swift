@@ -65,6 +65,18 @@ struct RecordAccumulatorTests {
     #expect(rig.accumulator.take(0) == nil)
   }
 
+  @Test("a batch of records without a key is ready when the next one goes to another partition")
+  func readyByTurn() throws {
+    let rig = Rig()
+    let big = String(repeating: "x", count: 400)
+    guard case .appended(let first, _, _) = rig.append("a" + big, partition: nil) else { throw CancellationError() }
+    rig.append("b" + big, partition: nil)
+    #expect(rig.accumulator.collect(now: rig.now).ready.isEmpty)
+    #expect(rig.append("c" + big, partition: nil) == .appended(slot: (first + 1) % 3, number: 0, wakesSender: true))
+    #expect(rig.accumulator.collect(now: rig.now).ready == [first])
+    #expect(try rig.values(rig.accumulator.take(first)) == [["a" + big, "b" + big]])
+  }
+
   @Test("a batch is ready when its first record has waited long enough")
   func readyByLinger() throws {
     let rig = Rig()

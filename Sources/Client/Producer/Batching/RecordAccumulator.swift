@@ -148,12 +148,13 @@ struct RecordAccumulator {
       key: key, value: value, headers: headers, timestamp: timestamp, ordinal: recordsCount, sizeMax: sizeMax,
       limits: topics[index].limits, pool: pool, now: now, number: &number)
     if appended != .noMemory { recordsCount += 1 }
+    let hasEndedTurn = endTurn(topic: index)
     switch appended {
     case .added:
-      return .appended(slot: slot, number: number, wakesSender: false)
+      return .appended(slot: slot, number: number, wakesSender: hasEndedTurn && wake())
     case .opened, .addedAndSealed:
-      let wakes = listenTo(slot, isReady: appended == .addedAndSealed || limits.linger == .zero)
-      return .appended(slot: slot, number: number, wakesSender: wakes)
+      let isNews = listenTo(slot, isReady: appended == .addedAndSealed || limits.linger == .zero)
+      return .appended(slot: slot, number: number, wakesSender: (isNews || hasEndedTurn) && wake())
     case .noMemory:
       if partition == nil, key == nil { topics[index].sticky.giveBack(bytes: Self.usualBytes(sizeMax)) }
       if queues[slot].isReady { list(slot) }
@@ -185,7 +186,18 @@ struct RecordAccumulator {
   /// What a record of at most `sizeMax` bytes is likely to take.
   private static func usualBytes(_ sizeMax: Int) -> Int { sizeMax - RecordBatchBuilder.usualSlackBytes }
 
-  /// Tracks a batch that was opened or sealed. Returns true if the sender must be woken.
+  /// Lets the batch go that the sticky partitioner has filled, if there is one: the record that would have sealed it went
+  /// to another partition. Returns true if that is news to the sender.
+  private mutating func endTurn(topic: Int) -> Bool {
+    guard let partition = topics[topic].sticky.finished else { return false }
+    topics[topic].sticky.finished = nil
+    let slot = topics[topic].slots[Int(partition)]
+    guard queues[slot].open != nil else { return false }
+    defer { openBecameDue(slot) }
+    return !queues[slot].isListed
+  }
+
+  /// Tracks a batch that was opened or sealed. Returns true if that is news to the sender.
   private mutating func listenTo(_ slot: Slot, isReady: Bool) -> Bool {
     var news = false
     if limits.linger == .zero {
@@ -198,7 +210,7 @@ struct RecordAccumulator {
       list(slot)
       news = true
     }
-    return news && wake()
+    return news
   }
 
   private mutating func list(_ slot: Slot) {

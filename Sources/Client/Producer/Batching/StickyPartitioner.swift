@@ -17,6 +17,8 @@ struct StickyPartitioner {
   private var turnBytesLeft = 0
   /// The room in all batches so far.
   private var totalBytes = 0
+  /// The partition whose turn has ended, until the caller takes it. Its open batch gets no more of these records.
+  var finished: Int32?
 
   /// Updates the list of available partitions.
   mutating func update(available: [Int32]) {
@@ -37,6 +39,7 @@ struct StickyPartitioner {
     guard !available.isEmpty else { return nil }
     let size = max(batchBytes, bytes)
     if current == nil || turnBytesLeft < size {
+      if available.count > 1 { finished = current.map { available[$0] } }
       current = current.map { ($0 + 1) % available.count } ?? Int.random(in: available.indices, using: &generator)
       turnBytesLeft = min(turnBytes(), size + totalBytes / available.count)
     }
