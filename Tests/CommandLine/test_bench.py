@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import subprocess
 import threading
@@ -61,6 +62,16 @@ def test_latencies_at_a_steady_rate_count_from_when_records_were_due(newswire):
     check_latency(result["latency_ms"], 2000)
     assert result["latency_ms"]["count"] == 2000
     assert result["records_per_second"] <= 2100
+
+
+def test_a_steady_rate_is_not_reported_as_more(newswire):
+    for kind in ("latency", "calls", "end-to-end"):
+        assert report(newswire, kind, "--records", 4, "--rate", 10)["results"][0]["records_per_second"] <= 10
+
+
+def test_full_batches_at_a_steady_rate_do_not_linger(newswire):
+    words = ("--records", 2000, "--rate", 2000, "--batch-bytes", "16KiB", "--partitions", 200, "--linger", "20s")
+    assert report(newswire, "produce", *words)["results"][0]["latency_ms"]["p50"] < 250
 
 
 def test_callers_that_wait_are_corrected_for_what_they_left_out(newswire):
@@ -216,12 +227,14 @@ def test_two_reports_are_compared(newswire, tmp_path):
     assert not {"batch_bytes", "sticky_bytes"} & before["settings"].keys()
     before["results"][0]["records_per_second"] *= 1_000_000
     before["settings"]["under_way"] = 1
+    before["machine"]["cores"] = 9999
     file = tmp_path / "before.json"
     file.write_text(json.dumps(before))
     status, output, _ = newswire("bench", "calls", "--records", 500, "--call", "empty", "--compare", file)
     assert status == 0
     assert "Worse: empty call, records/s: 0.00 times" in output
     assert "The settings differ: under_way was 1 and is 256." in output
+    assert re.search(r"The machines differ: cores was 9999 and is \d+\.\n", output)
     compared = report(newswire, "calls", "--records", 500, "--call", "empty", "--compare", file)["compared"]
     assert {"measured": "empty call", "figure": "records/s"}.items() <= compared[0].items()
     pipe = tmp_path / "pipe"
@@ -243,13 +256,14 @@ def test_a_picture_is_drawn(newswire, tmp_path):
     assert sum(1 for _ in root.iter("{http://www.w3.org/2000/svg}polyline")) >= 6
 
 
-def test_an_interrupted_measurement_leaves_no_topic_behind(newswire, begin):
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGHUP])
+def test_an_interrupted_measurement_leaves_no_topic_behind(newswire, begin, number):
     def topics():
         return {word for word in newswire("topics", "list")[1].split() if word.startswith("bench-")}
 
     before = topics()
     running = begin("bench", "produce", "--rate", 100, "--records", 100_000)
     until("the measurement has its topic", lambda: topics() - before)
-    running.send_signal(signal.SIGINT)
+    running.send_signal(number)
     assert running.wait(20) == 130
     assert topics() == before

@@ -1,4 +1,5 @@
 import Glibc
+import NewswireClient
 import Testing
 
 @testable import NewswireCommands
@@ -51,6 +52,16 @@ struct BenchTests {
     let own = ProcessCosts(servers: [costs.servers[0]])
     #expect(own.since(own.read()).brokers != nil)
     #expect(costs.since(.init(client: 0, servers: [0, 7])).brokers == nil, "a broker has ended meanwhile")
+  }
+
+  @Test("the buffers of many producers together take at most half of the memory")
+  func buffers() throws {
+    var options = ProducerOptions()
+    try BenchOptions.fitBuffers(of: 8, &options, into: 1 << 30)
+    #expect(options.bufferBytes == ProducerOptions().bufferBytes)
+    try BenchOptions.fitBuffers(of: 64, &options, into: 1 << 30)
+    #expect(options.bufferBytes == 8 << 20)
+    #expect(throws: (any Error).self) { try BenchOptions.fitBuffers(of: 1000, &options, into: 1 << 30) }
   }
 
   @Test("values differ from record to record, and are the same in every run")

@@ -91,6 +91,13 @@ public final class Producer: Sendable {
       topic: topic)
   }
 
+  /// Like `tryEnqueue`, but returns the partition that the producer has chosen; nil if the record was not buffered.
+  package func tryPlace(topic: String, key: UnsafeRawBufferPointer?, value: UnsafeRawBufferPointer?) throws -> Int32? {
+    let outcome = append(topic: topic, partition: nil, key: key, value: value, headers: [], timestamp: nil).outcome
+    guard try isAdded(outcome, topic: topic), case .appended(let slot, _, _) = outcome else { return nil }
+    return shared.partition(of: slot).partition
+  }
+
   /// The outcomes of records from now on, with one element for each request that is answered or given up.
   ///
   /// Elements are buffered without limit until they are read. The stream ends when the producer is closed.

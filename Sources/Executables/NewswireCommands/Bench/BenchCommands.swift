@@ -87,11 +87,11 @@ enum BenchCommands {
       let before = options.costs.read()
       let began = monotonicNow()
       try await load.run(options.records, until: options.end)
-      let seconds = (monotonicNow() - began).seconds
       let cost = options.costs.since(before)
-      await load.close()
       let timeline = recorder.timeline
       let records = timeline.records
+      let seconds = options.seconds(since: began, records: records)
+      await load.close()
       return BenchResult(
         name: name, records: records, bytes: records * Int64(options.recordBytes), seconds: seconds, cost: cost,
         latencyOf: load.latencyOf, timeline: timeline, correction: load.correction(of: timeline.latency))
@@ -122,15 +122,20 @@ enum BenchCommands {
     let recorder = Recorder()
     try await fill(client, configuration, options, topic)
     if options.warmUp > 0 {
-      _ = try await read(client, topic, records: options.warmUp, until: options.warmUpEnd, recorder)
+      _ = try await read(client, topic, records: options.warmUp, within: options.warmUpLimit, recorder)
     }
     try MemoryWarmer.warm(options.warmMemory)
     recorder.begin()
     let before = options.costs.read()
     let began = monotonicNow()
-    let (records, bytes) = try await read(client, topic, records: options.records, until: options.end, recorder)
+    let (records, bytes) = try await read(client, topic, records: options.records, within: options.timeLimit, recorder)
     let seconds = (monotonicNow() - began).seconds
-    guard records > 0 else { throw CommandError("\(topic.name) has no records: write some, or leave out --topic") }
+    guard records > 0 else {
+      throw CommandError(
+        options.timeLimit.map { $0.seconds <= seconds } == true
+          ? "no record of \(topic.name) has arrived within --seconds; see 'newswire partitions list --unhealthy'"
+          : "\(topic.name) has no records: write some, or leave out --topic")
+    }
     return BenchResult(
       name: "consume", records: records, bytes: bytes, seconds: seconds, cost: options.costs.since(before),
       timeline: recorder.timeline)
@@ -152,24 +157,38 @@ enum BenchCommands {
     await load.close()
   }
 
-  /// Reads about `wanted` records from the beginning, or as many as it can until `end`.
+  /// Reads about `wanted` records from the beginning, or as many as arrive within `limit`.
   private static func read(
-    _ client: NewswireClient, _ topic: BenchTopic, records wanted: Int64, until end: Instant, _ recorder: Recorder
+    _ client: NewswireClient, _ topic: BenchTopic, records wanted: Int64, within limit: Duration?, _ recorder: Recorder
   ) async throws -> (records: Int64, bytes: Int64) {
-    var records: Int64 = 0
-    var bytes: Int64 = 0
-    for try await batch in client.consumer().batches(topic.name, from: .beginning, untilEnd: true) {
-      var read = Timeline.Interval()
-      try batch.forEachRecord { record in
-        read.records += 1
-        read.bytes += Int64(record.value?.count ?? 0)
+    let reading = Task {
+      var (records, bytes) = (Int64(0), Int64(0))
+      do {
+        for try await batch in client.consumer().batches(topic.name, from: .beginning, untilEnd: true) {
+          var read = Timeline.Interval()
+          try batch.forEachRecord { record in
+            read.records += 1
+            read.bytes += Int64(record.value?.count ?? 0)
+          }
+          recorder.at(monotonicNow()) { $0.add(read) }
+          records += read.records
+          bytes += read.bytes
+          if records >= wanted || Task.isCancelled { break }
+        }
+      } catch {
+        guard Task.isCancelled else { throw error }
       }
-      recorder.at(monotonicNow()) { $0.add(read) }
-      records += read.records
-      bytes += read.bytes
-      if records >= wanted || monotonicNow() > end { break }
+      return (records, bytes)
     }
-    return (records, bytes)
+    // A consumer waits for a partition's leader for as long as it takes.
+    let timer = limit.map { limit in
+      Task {
+        try await Task.sleep(for: limit)
+        reading.cancel()
+      }
+    }
+    defer { timer?.cancel() }
+    return try await reading.value
   }
 
   // MARK: end-to-end

@@ -140,6 +140,7 @@ struct BenchOptions: Sendable {
     // A measurement with a lost record is worthless, so it ends there.
     options.afterFailure = .stop
     options.recordBytesMax = max(options.recordBytesMax, recordBytes + Self.framingBytesMax)
+    if load != .oneAtATime { try Self.fitBuffers(of: producers, &options, into: MemoryWarmer.availableBytes) }
     producing = options
     let given = arguments.all(Self.brokerOption)
     if let missing = given.first(where: { ProcessCosts.seconds(of: $0) == nil }) {
@@ -149,6 +150,18 @@ struct BenchOptions: Sendable {
       servers: given.isEmpty
         ? Self.folder(arguments).map(ProcessCosts.servers(in:)) ?? []
         : given.map { .init(name: "broker \($0)", process: $0, isBroker: true) })
+  }
+
+  /// Leaves half of the memory to the cluster: producers that are faster than it fill their buffers.
+  static func fitBuffers(of producers: Int, _ options: inout ProducerOptions, into availableBytes: Int) throws {
+    let share = availableBytes / 2 / producers
+    guard share < options.bufferBytes else { return }
+    let available = "only \(availableBytes / 1_000_000) MB of memory are available"
+    guard share >= 2 * max(options.recordBytesMax, options.batchBytes) else {
+      throw UsageError("\(available); lower --producers")
+    }
+    options.bufferBytes = share
+    StandardStreams.warn("Each producer's buffer has just \(share / 1_000_000) MB, as \(available).")
   }
 
   /// Takes over the numbers of partitions and replicas of a topic that exists already, and its limit for batches.

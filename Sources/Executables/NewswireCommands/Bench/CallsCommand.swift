@@ -81,9 +81,9 @@ enum CallsCommand {
     let before = options.costs.read()
     let began = monotonicNow()
     try await run(plan(options.records, until: options.end))
-    let seconds = (monotonicNow() - began).seconds
     let timeline = recorder.timeline
     let calls = timeline.records
+    let seconds = options.seconds(since: began, records: calls)
     return BenchResult(
       name: name, records: calls, bytes: calls * Int64(recordBytes), seconds: seconds,
       cost: options.costs.since(before),

@@ -3,16 +3,24 @@ internal import Model
 internal import Runtime
 internal import Synchronization
 
-/// Lets a command wait for Ctrl-C or SIGTERM. A second signal ends the process immediately. Programs send SIGTERM only
-/// once, so after that the process ends by itself within `endMax`.
+/// Lets a command wait for Ctrl-C, SIGTERM or the end of its terminal. A second signal ends the process immediately. Only
+/// Ctrl-C has somebody to repeat it, so after the others the process ends by itself within `endMax`.
 final class Interruption: Sendable {
   /// The exit status after Ctrl-C, as is usual for shells.
   static let status: Int32 = 130
 
   /// A second signal within this time is ignored: `timeout` and shells signal both the process and its group.
   static let patience = Duration.milliseconds(300)
-  /// How long a command may take to end after SIGTERM.
+  /// How long a command may take to end after SIGTERM or SIGHUP.
   private static let endMax = Duration.seconds(5)
+
+  /// The signals that end a command. Under `nohup`, SIGHUP is not one of them.
+  static var signals: [Int32] {
+    var action = sigaction()
+    sigaction(SIGHUP, nil, &action)
+    let handler = unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self)
+    return [SIGINT, SIGTERM] + (handler == unsafeBitCast(SIG_IGN, to: Int.self) ? [] : [SIGHUP])
+  }
 
   private struct State {
     var isInterrupted = false
@@ -36,13 +44,14 @@ final class Interruption: Sendable {
     loop.start()
     loop.execute { [self] in
       var first: Instant?
-      for number in [SIGINT, SIGTERM] {
+      for number in Self.signals {
         loop.onSignal(number) {
           let now = monotonicNow()
           if let first, now - first >= Self.patience { Self.giveUp("at the second signal") }
           first = first ?? now
-          if number == SIGTERM {
-            _ = self.loop.schedule(after: Self.endMax) { Self.giveUp("\(Self.endMax) after SIGTERM") }
+          if number != SIGINT {
+            let name = number == SIGTERM ? "SIGTERM" : "SIGHUP"
+            _ = self.loop.schedule(after: Self.endMax) { Self.giveUp("\(Self.endMax) after \(name)") }
           }
           self.state.withLock { $0.isSignalled = true }
           self.interrupt()

@@ -40,7 +40,7 @@ struct DevRun: Sendable {
     readiness = try Readiness(folder, loop: loop)
     loop.execute {
       var first: Instant?
-      for number in [SIGINT, SIGTERM] + (Self.ignoresHangUp ? [] : [SIGHUP]) {
+      for number in Interruption.signals {
         loop.onSignal(number) {
           if let first, monotonicNow() - first >= Interruption.patience { Task { await supervisor.kill() } }
           first = first ?? monotonicNow()
@@ -48,13 +48,6 @@ struct DevRun: Sendable {
         }
       }
     }
-  }
-
-  /// True under `nohup`.
-  private static var ignoresHangUp: Bool {
-    var action = sigaction()
-    sigaction(SIGHUP, nil, &action)
-    return unsafeBitCast(action.__sigaction_handler.sa_handler, to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
   }
 
   /// Runs the cluster until a signal arrives or no node is left, and returns the exit status.

@@ -45,7 +45,7 @@ struct EndToEnd: Sendable {
     }
     return BenchResult(
       name: "end-to-end", records: options.records, bytes: options.records * Int64(options.recordBytes),
-      seconds: (monotonicNow() - began).seconds, cost: options.costs.since(before),
+      seconds: options.seconds(since: began, records: options.records), cost: options.costs.since(before),
       latencyOf: "a record, from when it was due until it is read",
       timeline: recorder.timeline, correction: .dueTime)
   }

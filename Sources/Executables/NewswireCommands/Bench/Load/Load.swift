@@ -108,7 +108,6 @@ private final class ProducerAtWork: Sendable {
   private let producer: Producer
   private let topic: BenchTopic
   private let values: Values
-  private let batchBytes: Int
   private let isKeyed: Bool
   private let number: Int
   private let recorder: Recorder
@@ -120,7 +119,6 @@ private final class ProducerAtWork: Sendable {
   ) {
     self.topic = topic
     self.values = values
-    batchBytes = options.producing.batchBytes
     isKeyed = options.isKeyed
     self.number = number
     self.recorder = recorder
@@ -167,10 +165,8 @@ private final class ProducerAtWork: Sendable {
     }
   }
 
-  private func tryEnqueue(_ number: Int64, to partition: Int32? = nil) throws -> Bool {
-    try withKey(number) {
-      try producer.tryEnqueue(topic: topic.name, partition: partition, key: $0, value: values[number])
-    }
+  private func tryEnqueue(_ number: Int64) throws -> Bool {
+    try withKey(number) { try producer.tryEnqueue(topic: topic.name, key: $0, value: values[number]) }
   }
 
   private func record(_ number: Int64, to partition: Int32? = nil) -> ProducerRecord {
@@ -190,26 +186,21 @@ private final class ProducerAtWork: Sendable {
 
   /// Sends a record that is due; false if the producer cannot accept it without waiting.
   func handOver(_ number: Int64) throws -> Bool {
-    let partition = partition(of: number)
-    paced.add(number, to: partition)
-    return try tryEnqueue(number, to: partition)
+    try paced.add(number) {
+      try withKey(number) { try producer.tryPlace(topic: topic.name, key: $0, value: values[number]) }
+    }
   }
 
-  /// Sends a record that `handOver` could not.
+  /// Sends a record that `handOver` could not. Its partition has to be known before the wait.
   func waitAndHandOver(_ number: Int64) async throws {
-    try await producer.enqueue(record(number, to: partition(of: number)))
+    let keyed = withKey(number) { $0.map { Model.partition(forKey: $0, partitionCount: topic.partitions) } }
+    let partition = keyed?.rawValue ?? Int32(number % Int64(topic.partitions))
+    paced.add(number) { partition }
+    try await producer.enqueue(record(number, to: partition))
   }
 
   /// Waits until all records are acknowledged.
   func flush() async throws { try await producer.flush() }
-
-  /// Chooses partitions as the producer does: by the key, or about a batch of records for one, then for the next.
-  private func partition(of number: Int64) -> Int32 {
-    let keyed = withKey(number) { $0.map { Model.partition(forKey: $0, partitionCount: topic.partitions) } }
-    if let keyed { return keyed.rawValue }
-    let size = Int64(max(1, values[0].count))
-    return Int32((number * size / Int64(batchBytes) + Int64(self.number)) % Int64(topic.partitions))
-  }
 
   func close() async {
     try? await producer.close()
@@ -222,7 +213,15 @@ private final class PacedRecords: Sendable {
 
   func begin(_ pace: Pace) { state.withLock { $0 = (pace, InFlightRecords()) } }
 
-  func add(_ number: Int64, to partition: Int32) { state.withLock { $0.open.add(number, to: partition) } }
+  /// Adds a record if `place` returns its partition. Acknowledgements wait meanwhile, so that its own finds it.
+  @discardableResult
+  func add(_ number: Int64, place: () throws -> Int32?) rethrows -> Bool {
+    try state.withLock { state in
+      guard let partition = try place() else { return false }
+      state.open.add(number, to: partition)
+      return true
+    }
+  }
 
   /// The latencies of the partition's next `count` records, in nanoseconds.
   func acknowledged(_ count: Int, _ partition: Int32, at now: Instant) -> [Int64] {

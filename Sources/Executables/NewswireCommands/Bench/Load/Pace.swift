@@ -91,6 +91,11 @@ extension BenchOptions {
   /// The latest end of a measurement that starts now.
   var end: Instant { timeLimit.map { monotonicNow() + $0 } ?? Instant(.max) }
 
+  /// The length in seconds of a measurement that ends now. At a steady rate, the last record has its interval too.
+  func seconds(since began: Instant, records: Int64) -> Double {
+    max((monotonicNow() - began).seconds, rate.map { Double(records) / $0 } ?? 0)
+  }
+
   /// The latest end of a warm-up that starts now.
   var warmUpEnd: Instant { warmUpLimit.map { monotonicNow() + $0 } ?? Instant(.max) }
 }

@@ -29,6 +29,7 @@ struct BenchReport: Sendable {
     if let comparison {
       members.append(.init(name: "compared", value: comparison.json))
       members.append(.init(name: "settings_differ", value: .array(comparison.differences.map { .string($0) })))
+      members.append(.init(name: "machines_differ", value: .array(comparison.machineDifferences.map { .string($0) })))
     }
     return .object(members)
   }

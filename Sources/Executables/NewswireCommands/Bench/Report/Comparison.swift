@@ -50,6 +50,8 @@ struct Comparison: Sendable {
   let rows: [Row]
   /// Settings that differ between the two reports, which makes the comparison less meaningful.
   let differences: [String]
+  /// The same for their machines.
+  let machineDifferences: [String]
 
   /// A saved report, and its list of results.
   typealias Earlier = (report: JSON, results: [JSON])
@@ -81,9 +83,14 @@ struct Comparison: Sendable {
       }
     }
     self.rows = rows
-    differences = report.settings.compactMap { setting in
-      let then = before["settings"]?[setting.name] ?? .null
-      return then.isSame(as: setting.value) ? nil : "\(setting.name) was \(then.text) and is \(setting.value.text)"
+    differences = Self.differences(of: report.settings, from: before["settings"])
+    machineDifferences = Self.differences(of: report.machine.traits, from: before["machine"])
+  }
+
+  private static func differences(of members: [JSON.Member], from before: JSON?) -> [String] {
+    members.compactMap { member in
+      let then = before?[member.name] ?? .null
+      return then.isSame(as: member.value) ? nil : "\(member.name) was \(then.text) and is \(member.value.text)"
     }
   }
 
@@ -103,6 +110,7 @@ struct Comparison: Sendable {
     }
     var lines = table.text
     if !differences.isEmpty { lines += "The settings differ: \(differences.joined(separator: "; ")).\n" }
+    if !machineDifferences.isEmpty { lines += "The machines differ: \(machineDifferences.joined(separator: "; ")).\n" }
     let got = worse.map { "\($0.measured), \($0.figure.name): \(fixed($0.ratio, 2)) times" }
     return lines + (got.isEmpty ? "Nothing got worse.\n" : "Worse: \(got.joined(separator: "; ")).\n")
   }

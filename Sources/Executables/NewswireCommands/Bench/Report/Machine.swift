@@ -31,12 +31,19 @@ struct Machine: Hashable, Sendable {
       .map { String($0.drop { $0 == " " }) }
   }
 
+  /// What is the same for each run on this machine.
+  var traits: [JSON.Member] {
+    [
+      .init(name: "cores", value: JSON(cores)), .init(name: "processor", value: .string(processor)),
+      .init(name: "system", value: .string(system)), .init(name: "aes_gcm", value: .string(TLSContext.cipherLibrary)),
+    ]
+  }
+
   /// The machine as JSON.
   var json: JSON {
-    .object([
-      .init(name: "cores", value: JSON(cores)), .init(name: "processor", value: .string(processor)),
-      .init(name: "memory_megabytes", value: JSON(memoryMegabytes)), .init(name: "system", value: .string(system)),
-      .init(name: "aes_gcm", value: .string(TLSContext.cipherLibrary)), .init(name: "load_before", value: JSON(load)),
-    ])
+    .object(
+      traits + [
+        .init(name: "memory_megabytes", value: JSON(memoryMegabytes)), .init(name: "load_before", value: JSON(load)),
+      ])
   }
 }
