@@ -101,6 +101,29 @@ struct CompactionTests {
     try await again.close()
   }
 
+  @Test("a log's segments are not swapped faster than the disk writes their manifests")
+  func behindManifests() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder(), 0, Self.configuration)
+    // Each segment loses a few records, but too few to be merged with another.
+    let batches = try Self.batches(0..<1200, keys: 1 << 20).enumerated().flatMap { $0 % 10 == 0 ? [$1, $1] : [$1] }
+    _ = try await log.append(batches)
+    try await until("the last checkpoint") { try await log.get { !$0.isCheckpointing } }
+    let compactor = Self.compactor()
+    defer { compactor.stop() }
+    let (began, held) = (monotonicNow(), Fault(.held, "\(bench.path)*manifest.new", times: .max))
+    async let run = Self.compact(log, by: compactor)
+    try await until("a manifest that hangs") { held.changedCount > 0 }
+    try await Task.sleep(for: .milliseconds(500))
+    let swaps = try await log.get { $0.compactionRun?.replacedBytes ?? 0 } / Self.configuration.segmentBytesMax
+    // The compactor gives a disk a second for each.
+    #expect(Double(swaps) <= 2 + (monotonicNow() - began) / .seconds(1))
+    held.end()
+    #expect(try await run.replacedBytes > 20 * Self.configuration.segmentBytesMax)
+    try await log.close()
+  }
+
   @Test("a log that is truncated while it waits for its turn is not compacted up to its former watermark")
   func truncatedInQueue() async throws {
     let bench = try Workbench()

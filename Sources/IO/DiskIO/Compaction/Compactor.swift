@@ -122,6 +122,8 @@ public final class Compactor: Sendable {
       switch step {
       case .working: break
       case .swap(let segment):
+        // Each swap takes a manifest, which can be far larger than the segment.
+        waitForCheckpoint(of: log)
         guard let isTaken = ask(log, { [run] in $0.takeIn(segment, run) }) else {
           // The log may still take the segment. If it does not, the next start deletes it, because no manifest names
           // it.
