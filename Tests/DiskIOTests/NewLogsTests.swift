@@ -78,6 +78,18 @@ struct NewLogsTests {
     #expect(folder.hasHeld(Workbench.partition(1)) && !folder.hasHeld(Workbench.partition(0)))
   }
 
+  @Test("a replica is not missed if its process ends right after marking it as deleted")
+  func condemned() throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let first = try bench.folder()
+    _ = openAll(first)
+    try first.condemn([Workbench.partition(0)])
+    first.release()
+    let folder = try bench.folder()
+    #expect(!folder.hasHeld(Workbench.partition(0)) && folder.hasHeld(Workbench.partition(1)))
+  }
+
   @Test("the list of replicas survives a flipped bit in one half, and later one in the other")
   func rottedList() throws {
     let bench = try Workbench()

@@ -376,10 +376,12 @@ public final class LogFolder: Sendable {
 
   /// Marks replicas as deleted, all with one sync. The next start removes any that `delete` has not.
   public func condemn(_ partitions: [TopicPartition]) throws(LogFailure) {
+    // First, or a replica that returns after a crash would count as lost. A full disk must not prevent the deletion.
+    for partition in partitions { listed.remove(partition) }
+    try? noteRemoved()
     for partition in partitions {
       let folder = path + "/" + partition.description
       guard try SystemCalls.size(folder) != nil else { continue }
-      listed.remove(partition)
       try cache.journals.forget(partition)
       try rename(folder, to: folder + Self.deletedSuffix, syncs: false)
     }
