@@ -48,6 +48,8 @@ struct FetchPlan {
     var epochs: [NewswireV1.EpochStart] = []
     var reading = Reading.waits(until: nil)
     var failures = 0
+    /// The broker at which reading failed last; nil if the partition has had an answer since, or been without a leader.
+    var failedAt: Int32?
     /// The first high watermark heard of, for a reader that stops there.
     var end: Int64?
     /// When nodes started to report that the topic does not exist; nil if the last one knew it.
@@ -144,6 +146,7 @@ struct FetchPlan {
     if let leaderEpoch { entries[partition]!.leaderEpoch = leaderEpoch }
     if !epochs.isEmpty { entries[partition]!.epochs = epochs }
     entries[partition]!.failures = 0
+    entries[partition]!.failedAt = nil
     entries[partition]!.unknownSince = nil
     if isEnd {
       entries[partition]!.reading = .ended
@@ -156,10 +159,10 @@ struct FetchPlan {
     _ partition: TopicPartition, on id: StreamID, error: NewswireError, now: Instant,
     using generator: inout some RandomNumberGenerator
   ) {
-    guard reads(partition, on: id) else { return }
+    guard reads(partition, on: id), let leader = streams[id]?.leader else { return }
     streams[id]!.partitions.remove(partition)
     if streams[id]!.partitions.isEmpty { close(id) }
-    fail(partition, error, now, using: &generator)
+    fail(partition, at: leader, error, now, using: &generator)
   }
 
   /// A stream has ended, with an error or because the broker had nothing more to send.
@@ -169,7 +172,7 @@ struct FetchPlan {
     guard let stream = streams.removeValue(forKey: id) else { return }
     let reason =
       error ?? NewswireError(.unavailable, "broker \(stream.leader) ended the stream", isRetriable: true)
-    for partition in stream.partitions.sorted() { fail(partition, reason, now, using: &generator) }
+    for partition in stream.partitions.sorted() { fail(partition, at: stream.leader, reason, now, using: &generator) }
   }
 
   /// The topic has been deleted or never existed. Fails those of its partitions that have waited long enough.
@@ -227,6 +230,7 @@ struct FetchPlan {
         stale.insert(partition.topic)
         let again = now + pause.longest
         entries[partition]!.reading = .waits(until: again)
+        entries[partition]!.failedAt = nil
         wake = min(wake ?? again, again)
       }
     }
@@ -239,13 +243,14 @@ struct FetchPlan {
     return effects
   }
 
-  /// Metadata has changed: ends the pauses of partitions that were only waiting for a leader and now have one.
+  /// Metadata has changed: ends the pauses of partitions that have a leader now, or another one than has failed them.
   mutating func leadersChanged(leaderOf: (TopicPartition) -> Int32?) {
     for partition in waiting {
-      guard case .waits(_?) = entries[partition]!.reading, entries[partition]!.failures == 0,
-        leaderOf(partition) != nil
-      else { continue }
-      entries[partition]!.reading = .waits(until: nil)
+      guard let leader = leaderOf(partition) else {
+        entries[partition]!.failedAt = nil
+        continue
+      }
+      if leader != entries[partition]!.failedAt { entries[partition]!.reading = .waits(until: nil) }
     }
   }
 
@@ -322,10 +327,11 @@ struct FetchPlan {
   }
 
   private mutating func fail(
-    _ partition: TopicPartition, _ error: NewswireError, _ now: Instant,
+    _ partition: TopicPartition, at broker: Int32, _ error: NewswireError, _ now: Instant,
     using generator: inout some RandomNumberGenerator
   ) {
     entries[partition]!.failures += 1
+    entries[partition]!.failedAt = broker
     let jitter = jitter ?? RetryBackoff.jitter(using: &generator)
     self.jitter = jitter
     let delay = pause.delay(attempt: entries[partition]!.failures, jitter: jitter)

@@ -152,6 +152,18 @@ struct FetchPlanTests {
   }
 
   @Test(
+    "the pause after a failure ends when another broker leads, or the same one again",
+    arguments: [([1], false), ([2], true), ([nil, 1], true)] as [([Int32?], Bool)])
+  mutating func newLeader(leaders: [Int32?], goesOn: Bool) {
+    var plan = reading()
+    plan.streamEnded(1, error: nil, now: .ms(0), using: &random)
+    for leader in leaders { plan.leadersChanged { _ in leader } }
+    let leader = leaders[leaders.count - 1] ?? 0
+    let effects = plan.plan(now: .ms(1)) { _ in leader }
+    #expect(effects.contains(.open(2, leader: leader, [start(a), start(b, .offset(7))])) == goesOn)
+  }
+
+  @Test(
     "an offset outside the log is given up, and its epochs with it",
     arguments: [(ResetPolicy.earliest, StartPosition.beginning), (.latest, .end)])
   func reset(policy: ResetPolicy, position: StartPosition) {
