@@ -39,7 +39,7 @@ final class RecordQueue: Sendable {
     mutating func putBack() {
       guard let rest = inHands?.rest else { return }
       batches.prepend(rest)
-      byteCount += rest.byteCount
+      byteCount += rest.memoryBytes
     }
   }
 
@@ -63,7 +63,7 @@ final class RecordQueue: Sendable {
         return (waiter, false)
       }
       state.batches.append(batch)
-      state.byteCount += batch.byteCount
+      state.byteCount += batch.memoryBytes
       if state.byteCount >= bytesMax { state.wasFull = true }
       return (nil, state.wasFull)
     }
@@ -86,7 +86,7 @@ final class RecordQueue: Sendable {
     let (isDone, hasRoom) = state.withLock { state in
       state.batches.removeAll { partitions.contains($0.partition) }
       state.byteCount = 0
-      state.batches.forEach { state.byteCount += $0.byteCount }
+      state.batches.forEach { state.byteCount += $0.memoryBytes }
       let hasRoom = state.madeRoom(bytesMax)
       guard let held = state.inHands?.partition, partitions.contains(held) else { return (true, hasRoom) }
       state.releases.append(done)
@@ -150,7 +150,7 @@ final class RecordQueue: Sendable {
         return (nil, false)
       }
       state.inHands = batch
-      state.byteCount -= batch.byteCount
+      state.byteCount -= batch.memoryBytes
       return (.success(batch), state.madeRoom(bytesMax))
     }
     if hasRoom { onRoom() }
@@ -159,6 +159,9 @@ final class RecordQueue: Sendable {
 }
 
 extension ConsumedBatch {
+  /// About what it takes in the queue. For a single small record, that is several times its size.
+  fileprivate var memoryBytes: Int { max(byteCount, 512) }
+
   /// Skips records before `offset`, unless the batch is from a later leader, which may have other records there.
   fileprivate mutating func skip(before offset: Int64, leaderEpoch: Int32) {
     if self.leaderEpoch <= leaderEpoch { firstOffset = max(firstOffset, offset) }

@@ -35,7 +35,7 @@ struct RecordQueueTests {
 
   @Test("what was put in comes out, then the end")
   func order() async throws {
-    let queue = RecordQueue(bytesMax: 1000) {}
+    let queue = RecordQueue(bytesMax: 2000) {}
     #expect(queue.append(batch(a, 0..<2)) == false)
     #expect(queue.append(batch(b, 5..<9)) == false)
     queue.finish()
@@ -45,12 +45,14 @@ struct RecordQueueTests {
     #expect(try await queue.next() == nil)
   }
 
-  @Test("a full queue says so, and says once when half of it is gone")
-  func fullness() async throws {
+  @Test(
+    "a full queue says so, and says once when half of it is gone; tiny batches count for more than their size",
+    arguments: [(1000, 4000), (100, 2048)])
+  func fullness(bytes: Int, bytesMax: Int) async throws {
     let rooms = Atomic(0)
-    let queue = RecordQueue(bytesMax: 400) { rooms.add(1, ordering: .relaxed) }
-    for offset in 0..<3 { #expect(queue.append(batch(a, Int64(offset)..<Int64(offset + 1))) == false) }
-    #expect(queue.append(batch(a, 3..<4)) == true)
+    let queue = RecordQueue(bytesMax: bytesMax) { rooms.add(1, ordering: .relaxed) }
+    for offset in Int64(0)..<3 { #expect(queue.append(batch(a, offset..<offset + 1, bytes: bytes)) == false) }
+    #expect(queue.append(batch(a, 3..<4, bytes: bytes)) == true)
     _ = try await queue.next()
     #expect(rooms.load(ordering: .relaxed) == 0)
     _ = try await queue.next()
