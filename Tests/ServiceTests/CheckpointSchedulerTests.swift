@@ -51,6 +51,14 @@ struct CheckpointSchedulerTests {
     #expect(small.choose().isEmpty)
   }
 
+  @Test("many small logs leave a quarter of the limit to the others")
+  func amongSmall() {
+    let small = [Int](repeating: CheckpointScheduler.bytesWorthIt - 1, count: 1000)
+    var (few, more) = (pace([15 << 20, 10 << 20] + small), pace([15 << 20, 11 << 20] + small))
+    #expect(few.choose().isEmpty)
+    #expect(more.choose() == [place(0)])
+  }
+
   @Test(
     "in groups that are either small or large",
     arguments: [(0, []), (3, [1, 1, 1]), (19, [5, 5, 5, 4]), (30, [25, 5]), (120, [30, 30, 30, 30])])

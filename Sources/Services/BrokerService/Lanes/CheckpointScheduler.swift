@@ -43,10 +43,14 @@ struct CheckpointScheduler {
   mutating func choose() -> [TopicPartition] {
     defer { grownBytes = 0 }
     guard bytes > bytesMax else { return [] }
+    // Nothing can be done about small logs. If they used up the limit, all others would be due again and again.
+    let largeBytes = large.values.reduce(0, +)
+    let excess = largeBytes + min(bytes - largeBytes, bytesMax / 4 * 3) - bytesMax
+    guard excess > 0 else { return [] }
     var covered = 0
     var chosen: [TopicPartition] = []
     for (place, size) in large.sorted(by: { ($1.value, $0.key) < ($0.value, $1.key) }).prefix(counts.upperBound) {
-      guard covered < bytes - bytesMax, chosen.count < counts.lowerBound || covered < 2 * grownBytes else { break }
+      guard covered < excess, chosen.count < counts.lowerBound || covered < 2 * grownBytes else { break }
       chosen.append(place)
       covered += size
     }
