@@ -132,16 +132,16 @@ struct LogTailTests {
     let bench = try Workbench()
     defer { bench.stop() }
     let folder = try bench.folder()
-    let content = try batch(1, bytes: 8000)
+    let content = try batch(1, bytes: 16_000)
     var logs: [TestLog] = []
-    for index: Int32 in 0..<300 {
+    for index: Int32 in 0..<400 {
       let log = try await bench.open(folder, index)
       logs.append(log)
       _ = try await log.append([content])
       try await log.get { _ = try $0.read(from: .zero, bytesMax: 1 << 20, below: $0.writtenEndOffset, by: .follower) }
       _ = try await log.append([[UInt8]](repeating: content, count: 8), sync: .never)
     }
-    let log = try await bench.open(folder, 300)
+    let log = try await bench.open(folder, 400)
     #expect(try await read(log, .zero) == nil)
     _ = try await log.append([batch(1, bytes: 1_000_000)])
     #expect(try await read(log, .zero)?.isInMemory == true)

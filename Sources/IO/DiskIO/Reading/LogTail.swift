@@ -99,9 +99,8 @@ struct LogTail {
     // The share of a log shrinks as more of them want some. Followers leave most of the memory to consumers.
     let share = memory.room(forLarge: isLarge) / (isLarge ? 16 : interest == .none ? 1024 : 128)
     let wanted = min(max(4 * count, 2 * (chunks.last?.storage.capacity ?? 0)), most, share)
-    guard let storage = memory.take(max(wanted, count, Self.smallChunkBytes.lowerBound), forLarge: isLarge) else {
-      return false
-    }
+    let bytes = max(wanted, count, Self.smallChunkBytes.lowerBound)
+    guard let storage = memory.take(bytes, forLarge: isLarge, forFollowers: interest == .none) else { return false }
     chunks.append(Chunk(storage: storage, segment: place.segment, position: place.position, isForLarge: isLarge))
     return true
   }
@@ -144,6 +143,8 @@ struct LogTail {
 final class TailMemory: Sendable {
   private let bytesMax: Int
   private let used = Atomic<Int>(0)
+  /// The part of that for logs without consumers.
+  private let usedForFollowers = Atomic<Int>(0)
 
   init(bytesMax: Int) { self.bytesMax = bytesMax }
 
@@ -152,13 +153,18 @@ final class TailMemory: Sendable {
     max(0, (isLarge ? bytesMax / 4 * 3 : bytesMax) - used.load(ordering: .relaxed))
   }
 
-  /// Allocates `count` bytes. Returns nil if too much is in use. Call it on the loop.
-  func take(_ count: Int, forLarge isLarge: Bool) -> ByteStorage? {
+  /// Allocates `count` bytes. Returns nil if too much is in use; followers get at most half. Call it on the loop.
+  func take(_ count: Int, forLarge isLarge: Bool, forFollowers: Bool) -> ByteStorage? {
     guard count <= room(forLarge: isLarge) else { return nil }
+    if forFollowers {
+      guard usedForFollowers.load(ordering: .relaxed) + count <= bytesMax / 2 else { return nil }
+      usedForFollowers.add(count, ordering: .relaxed)
+    }
     used.add(count, ordering: .relaxed)
     return ByteStorage(base: .allocate(byteCount: count, alignment: 16), capacity: count) { [self] base, count in
       base.deallocate()
       used.subtract(count, ordering: .relaxed)
+      if forFollowers { usedForFollowers.subtract(count, ordering: .relaxed) }
     }
   }
 }
