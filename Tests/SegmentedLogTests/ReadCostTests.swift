@@ -24,6 +24,19 @@ struct ReadCostTests {
     }
   }
 
+  @Test("all segments count for how far a reader is behind", arguments: [0, 4, 9])
+  func behind(offset: Int) throws {
+    let content = batch(1, bytes: 1000)
+    let host = try SimulatedHost(LogConfiguration(segmentBytesMax: 3 * content.count))
+    for _ in 0..<10 { try host.append(content) }
+    try host.perform()
+    let segment = SegmentID(Offset(Int64(offset - offset % 3)))
+    let place = LogPosition(offset: Offset(Int64(offset)), segment: segment, position: offset % 3 * content.count)
+    let left = (10 - offset) * content.count
+    #expect(host.log.segmentsCount == 4)
+    #expect(host.log.has(left, after: place) && !host.log.has(left + 1, after: place))
+  }
+
   @Test("a scrub reads each byte once, whatever the size of the batches", arguments: [50_000, 140_000, 300_000])
   func readOnce(bytes: Int) throws {
     let host = try SimulatedHost(LogConfiguration())

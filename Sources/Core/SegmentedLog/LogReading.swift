@@ -120,6 +120,17 @@ extension SegmentedLog {
     max(0, segments.partitioningIndex { $0.base > offset } - 1)
   }
 
+  /// True if at least `bytes` follow `place`, in its own segment and the later ones.
+  public func has(_ bytes: Int, after place: LogPosition) -> Bool {
+    if place.segment == end.segment { return end.position - place.position >= bytes }
+    var found = -place.position
+    for index in segmentIndex(containing: place.segment.base)..<segments.count {
+      found += segments[index].sizeInBytes
+      if found >= bytes { return true }
+    }
+    return false
+  }
+
   /// The end of the batches to return from `start` on, if enough of their positions are in memory.
   private func stop(
     from start: (offset: Offset, position: Int), bytesMax: Int, below limit: Offset, segmentEnd: LogPosition

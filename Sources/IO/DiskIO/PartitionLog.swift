@@ -94,11 +94,8 @@ public final class PartitionLog {
   public var endPosition: Int { log.end.position }
   /// The end of what has been handed to the operating system and can be read.
   public var writtenEndOffset: Offset { log.writtenEnd.offset }
-  /// A lower bound for the number of bytes written after `place`.
-  public func bytesAfter(_ place: BatchPlace) -> Int {
-    let (place, end) = (place.position, log.writtenEnd)
-    return place.segment == end.segment ? end.position - place.position : end.position
-  }
+  /// True if at least `bytes` follow `place`.
+  public func has(_ bytes: Int, after place: BatchPlace) -> Bool { log.has(bytes, after: place.position) }
   /// The end of what survives a power failure.
   public var syncedEndOffset: Offset { ends.syncedEndOffset }
   /// The log's start and end offsets.

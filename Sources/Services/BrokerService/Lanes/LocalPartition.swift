@@ -85,7 +85,7 @@ final class LocalPartition {
 
   /// How long a reader should rest after a read: only if it has much more to read and others need the processor.
   func rest(afterReading read: LogRead) -> Duration {
-    guard log.bytesAfter(read.next) >= ReplayThrottle.bytesBehindMin else { return .zero }
+    guard log.has(ReplayThrottle.bytesBehindMin, after: read.next) else { return .zero }
     return lane.replayThrottle.rest(
       afterReading: read.batches.count, at: loop.now, writtenBytes: lane.writtenBytes, waited: processorWait)
   }
