@@ -97,16 +97,26 @@ def test_missing_brokers_are_named_and_stop_groups_and_benchmarks_visibly(three)
     assert "Still trying" in complaint
 
 
-def test_a_damaged_only_replica_needs_attention(tmp_path):
+def test_a_damaged_only_replica_needs_attention_until_that_segment_is_deleted(tmp_path):
     with Cluster(tmp_path) as single:
         single.create_topic("rotten")
-        assert single.run("produce", "rotten", stdin=b"a" * 1000).returncode == 0
+        assert single.run("produce", "rotten", stdin=b"a" * 1000 + b"\nc\n").returncode == 0
         assert states(single, "--unhealthy") == []
         with open(next(file for file in tmp_path.glob("broker-1/**/*.log") if b"a" * 1000 in file.read_bytes()), "r+b") as log:
             log.seek(500)
             log.write(b"b")
         command(single, "partitions", "verify", "rotten", status=1)
         assert until("the damage", lambda: states(single, "--unhealthy"))[0].startswith("broker 1: ")
+        described = json.loads(command(single, "partitions", "describe", "rotten", "--output", "json"))
+        assert described["partitions"][0]["end_offset"] == 2
+        command(single, "partitions", "delete-records", "rotten:0", "--before", "1")
+        time.sleep(1.5)
+        assert single.metric("newswire_broker_replicas_damaged") == 1
+        command(single, "partitions", "delete-records", "rotten", "--before", "end")
+        until("a whole replica", lambda: states(single, "--unhealthy") == [])
+        assert single.metric("newswire_broker_replicas_damaged") == 0
+        assert single.run("produce", "rotten", stdin=b"d\n").returncode == 0
+        command(single, "partitions", "verify", "rotten")
 
 
 def test_a_partition_that_waits_after_a_backup_asks_for_no_unclean_election(tmp_path):

@@ -137,8 +137,11 @@ public struct LogDescription: Hashable, Sendable {
   public let segmentCount: Int32
   /// The disk folder that contains the log; nil if the broker does not say.
   public let folder: LogFolder?
-  /// Why the replica is out of use; nil if it is in use. With an error, the other values are meaningless.
+  /// Why the replica is out of use; nil if it is in use. With an error, the other values are meaningless, unless
+  /// `isPartlyReadable`.
   public let error: NewswireError?
+  /// True if `error` is damage to some of its records, and the others can still be served.
+  public let isPartlyReadable: Bool
   /// The state of log compaction; nil unless the topic is compacted, or a part of the log has been.
   public let compaction: LogCompaction?
   /// The state of the scrub that checks the log for corruption on disk; nil if none has run since the broker started.
@@ -156,6 +159,7 @@ public struct LogDescription: Hashable, Sendable {
     segmentCount = message.segmentCount
     folder = folders.first { $0.folderID == message.folderID }.map { LogFolder($0) }
     error = message.error.map { NewswireError($0) }
+    isPartlyReadable = message.partlyReadable
     compaction = message.compaction.map { LogCompaction($0) }
     scrub = message.scrub.map { LogScrub($0) }
   }

@@ -60,6 +60,9 @@ struct BrokerMetrics: Sendable {
       GaugeDescription(
         "newswire_broker_folders_unusable", "Disk folders that are full, hang, have failed or could not be opened."),
       read: { Double(leftOutCount + opened.count { health.problem(of: $0) != nil }) })
+    metrics.observe(
+      GaugeDescription("newswire_broker_replicas_damaged", "Replicas that are damaged, and have not been replaced."),
+      read: { Double(health.damagedPlaces.count) })
   }
 
   /// Adds the number of brokers that are out of reach.

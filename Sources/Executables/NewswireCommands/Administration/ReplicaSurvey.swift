@@ -53,7 +53,7 @@ struct ReplicaSurvey {
 extension PartitionDescription {
   /// The leader's log, if its offsets are known.
   func leaderLog(among replicas: [Int32: LogDescription]) -> LogDescription? {
-    leader.flatMap { replicas[$0] }.flatMap { $0.error == nil ? $0 : nil }
+    leader.flatMap { replicas[$0] }.flatMap { $0.error == nil || $0.isPartlyReadable ? $0 : nil }
   }
 }
 

@@ -150,7 +150,19 @@ final class BrokerLane {
       resized.insert(partition.place)
     }
     takeCheckpoints()
+    forgetRemovedDamage()
     if visits.turn.isMultiple(of: Self.turnsToRest) { rest() }
+  }
+
+  /// A partition's only replica has no other to be copied from. It is whole again once its damaged segments are gone.
+  private func forgetRemovedDamage() {
+    for (place, offset) in health.damagedOffsets {
+      guard let log = partitions[place]?.log, log.state.isUsable, log.ends.keptStartOffset > offset,
+        image.partition(place)?.replicas.count == 1
+      else { continue }
+      health.forget(place)
+      logger.info("replica whole again: its damaged segments have been deleted", ["partition": "\(place)"])
+    }
   }
 
   /// Makes an idle log drop its batch positions and write its index entries; both can take kilobytes. Thousands become

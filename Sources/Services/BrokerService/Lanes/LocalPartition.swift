@@ -517,7 +517,7 @@ final class LocalPartition {
     switch failure {
     case .disk: lane.health.failed(folder, failure)
     case .diskFull: lane.health.full(folder, failure)
-    case .damaged: reportDamage(refusal)
+    case .damaged(let file, _, _): reportDamage(refusal, upTo: LogFile(name: file)?.segment?.base ?? log.logEndOffset)
     case .undecodable, .unsupportedVersion, .wrongFolder, .outOfDescriptors, .outOfMemory, .overloaded, .deleted,
       .closed:
       break
@@ -525,10 +525,10 @@ final class LocalPartition {
     return refusal
   }
 
-  private func reportDamage(_ refusal: Refusal) {
+  private func reportDamage(_ refusal: Refusal, upTo offset: Offset? = nil) {
     let end = OffsetAndEpoch(lastEpoch: log.epochs.latest, endOffset: log.logEndOffset)
-    lane.health.damaged(
-      place, ReplicaDamage(refusal, end: end, leaderEpoch: assignedEpoch, registration: state.own.epoch))
+    let damage = ReplicaDamage(refusal, end: end, leaderEpoch: assignedEpoch, registration: state.own.epoch)
+    lane.health.damaged(place, damage, upTo: offset)
   }
 
   /// Asks for a log in the wrong folder to be replaced. It stays in use only if others rely on it.

@@ -18,6 +18,8 @@ final class DiskHealth: Sendable {
     var rooms: [UUID128: Int] = [:]
     var hanging: Set<UUID128> = []
     var damaged: [TopicPartition: ReplicaDamage] = [:]
+    /// For replicas whose damage all lies in segments: an offset in the last such segment.
+    var damagedOffsets: [TopicPartition: Offset] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
     var shortened: [TopicPartition: OffsetAndEpoch] = [:]
   }
@@ -133,22 +135,32 @@ final class DiskHealth: Sendable {
   // MARK: Replicas
 
   /// Marks a replica as damaged. Once it is neither in sync nor eligible to lead, it is replaced by a copy of the
-  /// leader's.
-  func damaged(_ place: TopicPartition, _ damage: ReplicaDamage) {
+  /// leader's. The damage lies in the segment with `offset` or an earlier one; nil if it may lie elsewhere.
+  func damaged(_ place: TopicPartition, _ damage: ReplicaDamage, upTo offset: Offset? = nil) {
     let isNew = state.withLock { state in
-      defer { state.damaged[place] = state.damaged[place] ?? damage }
-      return state.damaged[place] == nil
+      let isNew = state.damaged[place] == nil
+      let known = isNew ? offset : state.damagedOffsets[place]
+      state.damagedOffsets[place] = offset.flatMap { offset in known.map { max($0, offset) } }
+      if isNew { state.damaged[place] = damage }
+      return isNew
     }
     guard isNew else { return }
     logger.error("replica damaged", ["partition": "\(place)", "cause": "\(damage.refusal.message)"])
     tellChanged()
   }
 
-  /// Replaces the damage that has been noted. The next heartbeat reports it.
-  func renew(_ place: TopicPartition, _ damage: ReplicaDamage) { state.withLock { $0.damaged[place] = damage } }
+  /// Replaces the damage that has been noted, if it still is. The next heartbeat reports it.
+  func renew(_ place: TopicPartition, _ damage: ReplicaDamage) {
+    state.withLock { if $0.damaged[place] != nil { $0.damaged[place] = damage } }
+  }
 
-  /// Clears the damage, because the replica starts over or has been removed.
-  func forget(_ place: TopicPartition) { _ = state.withLock { $0.damaged.removeValue(forKey: place) } }
+  /// Clears the damage, because the replica starts over, or it or its damaged segments have been removed.
+  func forget(_ place: TopicPartition) {
+    state.withLock { ($0.damaged[place], $0.damagedOffsets[place]) = (nil, nil) }
+  }
+
+  /// The replicas that are whole again once this offset has left the disk.
+  var damagedOffsets: [TopicPartition: Offset] { state.withLock { $0.damagedOffsets } }
 
   /// The damage of a replica; nil if there is none.
   func damage(of place: TopicPartition) -> ReplicaDamage? { state.withLock { $0.damaged[place] } }
