@@ -99,6 +99,19 @@ struct SyncThreadTests {
     for log in first { #expect(try await log.read(0) == expected) }
   }
 
+  @Test("they do not hold up other logs that are written in the same tick")
+  func mixedLogs() async throws {
+    defer { bench.stop() }
+    let held = try await holdSync()
+    defer { held.end() }
+    try await until("the first writes") { try await all(first) { $0.writtenEndOffset } == [Offset(2)] }
+    try await append(to: first + second)
+    try await until("the others' writes") { try await all(second) { $0.writtenEndOffset } == [Offset(2)] }
+    held.end()
+    try await untilNothingWaits()
+    #expect(try await all(first) { $0.syncedEndOffset } == [Offset(3)])
+  }
+
   @Test("a sync that hangs is noticed, although the writing thread has nothing to do")
   func hanging() async throws {
     defer { bench.stop() }

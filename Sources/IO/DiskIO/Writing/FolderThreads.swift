@@ -108,11 +108,13 @@ final class FolderThreads: Sendable {
   ) {
     var (waiting, group) = ([Handover](), [Handover]())
     while queue.takeAll(into: &waiting) {
+      let freeCount = commit.putLentLast(&waiting)
       var rest = waiting[...]
       while let (files, isExclusive) = rest.first.map({ ($0.writer.files, $0.releasesReserve) }) {
         // Borrowers of the reserve keep to themselves: another log's write would take it back before they have used it.
         let logsMax = min(isExclusive ? FolderReserve.borrowersMax : .max, files.groupMax)
-        group += rest.prefix { $0.releasesReserve == isExclusive }.prefix(ofLogs: logsMax)
+        let next = rest.startIndex < freeCount ? rest[..<freeCount] : rest
+        group += next.prefix { $0.releasesReserve == isExclusive }.prefix(ofLogs: logsMax)
         rest = rest.dropFirst(group.count)
         progress.began(ObjectIdentifier(commit))
         let (removed, haveAllFailed) = files.reserve.writing.withLock(isExclusive: isExclusive) { commit.commit(group) }

@@ -24,6 +24,16 @@ final class GroupCommit {
     self.reports = reports
   }
 
+  /// Moves the handovers of logs that wait for the `SyncThread` to the end, and returns where they begin. In one group with
+  /// the others, they would hold those up.
+  func putLentLast(_ handovers: inout [Handover]) -> Int {
+    guard syncThread.isBusy else { return handovers.count }
+    let lent = handovers.filter { syncThread.holds($0.writer) }
+    handovers.removeAll { syncThread.holds($0.writer) }
+    defer { handovers += lent }
+    return handovers.count
+  }
+
   /// Performs the group's operations, after which its handovers go back to the loop. Returns the files that were removed,
   /// and whether the operations of every log have ended in a failure.
   func commit(_ group: [Handover]) -> (removed: [FileReference], haveAllFailed: Bool) {

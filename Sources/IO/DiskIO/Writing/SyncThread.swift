@@ -43,8 +43,11 @@ final class SyncThread {
     handovers.empty()
   }
 
+  /// True if `writer` was not back yet at the last look.
+  func holds(_ writer: LogWriter) -> Bool { returnedCount < writer.lentUntil }
+
   /// Waits until `writer` may be used again.
-  func takeBack(_ writer: LogWriter) { while returnedCount < writer.lentUntil { waitForSync() } }
+  func takeBack(_ writer: LogWriter) { while holds(writer) { waitForSync() } }
 
   /// Finishes what has been lent, and ends the thread.
   func stop() {
