@@ -51,6 +51,11 @@ struct CheckpointSchedulerTests {
     #expect(small.choose().isEmpty)
   }
 
+  @Test("a broker's loops divide the limit, down to a minimum", arguments: [(1, 256), (4, 64), (32, 32)])
+  func loops(count: Int, megabytes: Int) {
+    #expect(CheckpointScheduler(loopCount: count).bytesMax == megabytes << 20)
+  }
+
   @Test("many small logs leave a quarter of the limit to the others")
   func amongSmall() {
     let small = [Int](repeating: CheckpointScheduler.bytesWorthIt - 1, count: 1000)

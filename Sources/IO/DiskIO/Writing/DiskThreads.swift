@@ -12,6 +12,8 @@ internal import Synchronization
 public final class DiskThreads: Sendable {
   /// The loop that owns the logs.
   public let loop: EventLoop
+  /// How many loops share the broker's disks and memory.
+  public let loopCount: Int
   /// The maximum number of bytes waiting to be written to one folder. Further appends are refused.
   public let waitingBytesMax: Int
   /// Memory in which the loop's logs keep their latest batches for readers.
@@ -47,6 +49,7 @@ public final class DiskThreads: Sendable {
   /// before anything is appended.
   public init(loop: EventLoop, loopCount: Int = 1, waitingBytesMax: Int = 64 << 20) {
     self.loop = loop
+    self.loopCount = loopCount
     self.waitingBytesMax = waitingBytesMax
     let share = ReadersShare(loopCount: loopCount)
     tailMemory = TailMemory(bytesMax: share.tailBytes)

@@ -93,7 +93,7 @@ final class BrokerLane {
   private static let checkpointPause = Duration.milliseconds(25)
   /// The replica count from which idle logs shed memory, and how many may write their index entries in one turn.
   private static let shedding = (replicasMin: 64, logsPerTurn: 256)
-  private var checkpointScheduler = CheckpointScheduler(bytesMax: 256 << 20, counts: 20...512)
+  private var checkpointScheduler: CheckpointScheduler
   /// The state of the disks.
   let health: DiskHealth
   /// How long this broker may consider itself the leader of its partitions.
@@ -114,6 +114,7 @@ final class BrokerLane {
     scrubSettings = scrub
     loop = disk.loop
     self.disk = disk
+    checkpointScheduler = CheckpointScheduler(loopCount: disk.loopCount)
     self.health = health
     self.metrics = metrics
     self.logger = logger

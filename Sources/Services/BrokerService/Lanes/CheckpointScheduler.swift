@@ -24,6 +24,9 @@ struct CheckpointScheduler {
     self.counts = counts
   }
 
+  /// Creates the scheduler for one of a broker's loops. A start reads the logs of all from the same disks.
+  init(loopCount: Int) { self.init(bytesMax: max((256 << 20) / loopCount, 32 << 20), counts: 20...512) }
+
   /// Notes that the log of `place` has `bytes` to read after a crash; `before` is the number noted last.
   mutating func note(_ place: TopicPartition, _ bytes: Int, before: Int) {
     guard bytes != before else { return }
