@@ -65,6 +65,20 @@ struct AssignorTests {
     #expect(again["b"]!.isSuperset(of: three["b"]!))
   }
 
+  @Test("uniform shares each topic among members that join one after another")
+  func sharedTopics() throws {
+    let topics = ["x": topic(1, 6), "y": topic(2, 6)]
+    var (members, previous) = ([String: [String]](), [MemberID: Set<TopicPartition>]())
+    for name in ["a", "b", "c"] {
+      members[name] = ["x", "y"]
+      let assigned = try solve(.uniform, members, topics, previous: previous)
+      for topic in topics.values {
+        #expect(assigned.values.allSatisfy { $0.intersection(places(topic)).count == 6 / members.count })
+      }
+      previous = Dictionary(uniqueKeysWithValues: try assigned.map { (try MemberID($0.key), $0.value) })
+    }
+  }
+
   @Test("uniform balances along chains where members read different topics")
   func chains() throws {
     let topics = ["x": topic(1, 3), "y": topic(2, 3)]

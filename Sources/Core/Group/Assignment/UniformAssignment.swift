@@ -114,13 +114,24 @@ struct UniformAssignment {
         let reached = subscribersOf[topic].filter { $0 != start && cameBy[$0] == nil }
         for other in reached { cameBy[other] = Move(topic: topic, from: member, to: other) }
         if let end = reached.min(by: { load[$0] < load[$1] }), load[end] <= load[start] - 2 {
-          return path(to: end, from: start, cameBy)
+          return member == start ? [evenMove(from: start, to: end, or: topic)] : path(to: end, from: start, cameBy)
         }
         queue += reached
       }
     }
     searched.formUnion(queue)
     return nil
+  }
+
+  /// Moves from the topic of which `from` has the most beyond `to`, or from `first` if none has more. Topics differ in
+  /// their traffic, so members that join one after another must not end up with a topic each.
+  private func evenMove(from: Int, to: Int, or first: Int) -> Move {
+    func surplus(_ topic: Int) -> Int { has[from][topic].count - has[to][topic].count }
+    var best = first
+    for topic in has[from].indices where !has[from][topic].isEmpty && surplus(topic) > surplus(best) {
+      if problem.subscribers[to].topics.contains(problem.topics[topic].id) { best = topic }
+    }
+    return Move(topic: best, from: from, to: to)
   }
 
   private func path(to end: Int, from start: Int, _ cameBy: [Int: Move]) -> [Move] {
