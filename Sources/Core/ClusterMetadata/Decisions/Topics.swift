@@ -83,8 +83,9 @@ extension Draft {
       PlacementSpec(
         topic: name, partitionCount: policy.consumerOffsetsPartitionCount, replicationFactor: nil, assignments: nil,
         present: []))
+    // A shard reads its whole log after each change of leader, and the active segment is never compacted.
     let overrides: [TopicConfigurationKey: String] = [
-      .cleanupPolicy: "compact", .segmentBytes: "104857600", .compressionType: "producer",
+      .cleanupPolicy: "compact", .segmentBytes: "\(8 << 20)", .compressionType: "producer",
     ]
     let named = Dictionary(uniqueKeysWithValues: overrides.map { ($0.key.rawValue, $0.value) })
     emitTopic(id, name, named, partitions)
