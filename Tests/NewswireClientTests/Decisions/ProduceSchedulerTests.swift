@@ -152,6 +152,23 @@ struct ProduceSchedulerTests {
     #expect(drain(&unnumbered, leaders: [2]) == [])
   }
 
+  @Test("the pauses begin short again at a new leader")
+  func pausesAnew() {
+    var scheduler = scheduler()
+    let number = fill(&scheduler)[0]
+    func pause(before leader: Int32) -> Duration {
+      #expect(scheduler.awaits(0, number, attempt: scheduler.attempts(0, number)))
+      guard case .retry(let delay?, _) = fail(&scheduler, number, .notLeader, isRetriable: true) else { return .zero }
+      scheduler.leaderChanged(0, to: leader)
+      scheduler.rested(0, leader: leader)
+      _ = drain(&scheduler, leaders: [leader])
+      return delay
+    }
+    let pauses = [1, 1, 2, 2, 2].map(pause)
+    #expect(pauses[0] < pauses[1] && pauses[1] < pauses[2])
+    #expect(pauses[3...] == pauses[..<2])
+  }
+
   @Test("a partition without a leader waits for the metadata")
   func leaderless() {
     var scheduler = scheduler()

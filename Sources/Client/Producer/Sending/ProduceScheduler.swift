@@ -253,7 +253,7 @@ struct ProduceScheduler {
       gaveUp(slot, number)
       return .fail
     }
-    let attempt = windows[slot][number]?.attempts ?? 1
+    let attempt = max(1, windows[slot][number].map { $0.attempts - $0.attemptsElsewhere } ?? 1)
     switch retry.verdict(error, attempt: attempt, openedAt: openedAt, now: now, using: &generator) {
     case .fail:
       gaveUp(slot, number)
@@ -295,7 +295,7 @@ struct ProduceScheduler {
     guard slot < windows.count,
       windows[slot].leader != leader || orphans.contains(slot) || isNumbered && windows[slot].isSending(besides: leader)
     else { return }
-    if windows[slot].leader != leader { (windows[slot].leader, windows[slot].isQueued) = (leader, false) }
+    if windows[slot].leader != leader { windows[slot].follow(leader) }
     for request in windows[slot].requests where isNumbered {
       guard case .sending(let broker) = request.stage, broker != leader else { continue }
       release(windows[slot].move(request.number, to: .due))

@@ -26,6 +26,8 @@ struct ProduceWindow {
     /// The request's size; 0 until its records have been taken.
     var bytes = 0
     var attempts = 1
+    /// How many of them went to former leaders. They do not lengthen the pauses at this one.
+    var attemptsElsewhere = 0
     /// True if all earlier requests were settled when this one was last sent.
     var wasFirst: Bool
     /// True if an earlier attempt may have been written, because its answer was lost.
@@ -61,6 +63,12 @@ struct ProduceWindow {
   private func takesNew(countMax: Int) -> Bool {
     hasMore && !isBroken && !isEnding && requests.count < countMax
       && requests.allSatisfy { $0.stage != .due && $0.stage != .misplaced }
+  }
+
+  /// Notes that the partition has another leader.
+  mutating func follow(_ leader: Int32) {
+    (self.leader, isQueued) = (leader, false)
+    for index in requests.indices { requests[index].attemptsElsewhere = requests[index].attempts }
   }
 
   /// Marks the next request as sent to `broker`. A new request gets the number `fresh`.
