@@ -9,7 +9,8 @@ public struct GroupConsumerOptions: Sendable {
   /// A record counts as processed when the next one is requested. Records are also committed when partitions are given
   /// up and when the member closes.
   public var autoCommitInterval: Duration? = .seconds(5)
-  /// Makes this a static member: if it returns in time under the same ID, it gets the same partitions back.
+  /// Makes this a static member: if it is closed and returns in time under the same ID, it gets the same partitions back.
+  /// After a crash, the ID is taken until that member's session ends, and the new one waits.
   public var instanceID: String?
   /// How the group assigns partitions: "uniform" or "range". Nil keeps the group's current choice, which is initially
   /// "uniform".
