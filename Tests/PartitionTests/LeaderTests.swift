@@ -223,6 +223,18 @@ struct LeaderTests {
     }
   }
 
+  @Test("a follower that is awaited or proposed no longer counts as catching up")
+  func awaitedJoiner() throws {
+    func waits(_ bench: Bench) -> [Bool] {
+      guard case .leader(let leadership) = bench.partition.role else { return [] }
+      return [2, 3].map { leadership.waits(for: BrokerID($0)) }
+    }
+    #expect(waits(try bench(isr: [1], ["min.insync.replicas": "1"])) == [false, false])
+    var joining = try benchWithLateFollower()
+    #expect(joining.partition.isAwaitingJoiner && waits(joining) == [true, false])
+    #expect(joining.holds(2, 32).proposed == [[1, 2]] && waits(joining) == [true, false])
+  }
+
   @Test("a follower that is always a little behind a growing log stays in sync")
   func movingTarget() throws {
     var bench = try bench(isr: [1, 2], ["min.insync.replicas": "1"])

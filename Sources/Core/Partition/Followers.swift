@@ -97,8 +97,13 @@ extension Partition {
     if counts { inSyncSetChanged(moment, into: &effects) }
   }
 
+  /// True while this replica leads, and its high watermark waits for a follower to join the in-sync set.
+  public var isAwaitingJoiner: Bool {
+    if case .leader(let leadership) = role { leadership.isAwaitingJoiner } else { false }
+  }
+
   mutating func watchFollowers(_ moment: Moment, into effects: inout [PartitionEffect]) {
-    if case .leader(let leadership) = role, leadership.isAwaitingJoiner { inSyncSetChanged(moment, into: &effects) }
+    if isAwaitingJoiner { inSyncSetChanged(moment, into: &effects) }
     guard var leadership = takeLeadership() else { return }
     leadership.repeatProposal(at: moment.instant, into: &effects)
     leadership.growInSyncSet(log, lagMax: Self.replicaLagMax, at: moment.instant, into: &effects)

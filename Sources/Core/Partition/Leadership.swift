@@ -21,6 +21,8 @@ public struct Leadership: Sendable {
   /// The state of a follower that has reported its position.
   struct Follower: Sendable {
     let broker: BrokerID
+    /// True if it is the joiner, while the leadership awaits one. Fills the broker's padding.
+    var isAwaited = false
     /// The epoch of the process that reported it.
     let epoch: BrokerEpoch
     /// The follower holds everything before this offset, on disk or, with `flush=os`, in memory.
@@ -246,6 +248,7 @@ public struct Leadership: Sendable {
     let wasAwaiting = exchange(&isAwaitingJoiner, with: false)
     guard inSync.committed.count < replicas.count, mayPropose(at: now) else { return }
     for index in followers.indices {
+      followers[index].isAwaited = false
       let follower = followers[index]
       guard !inSync.committed.contains(follower.broker),
         candidates.contains(InSyncSet.Member(broker: follower.broker, epoch: follower.epoch))
@@ -254,11 +257,16 @@ public struct Leadership: Sendable {
       if time >= Self.joinWait.upperBound {
         followers[index].closeSince = now
       } else if Self.joinWait.contains(time), now - follower.caughtUpAt <= Self.closeLagMax {
-        isAwaitingJoiner = true
+        (isAwaitingJoiner, followers[index].isAwaited) = (true, true)
       }
     }
     guard wasAwaiting, !isAwaitingJoiner else { return }
     for index in followers.indices { followers[index].closeSince = now + Self.joinBackoff }
+  }
+
+  /// True if the high watermark waits for the follower on `broker`, so that nothing may slow it down.
+  public func waits(for broker: BrokerID) -> Bool {
+    inSync.maximal.contains(broker) || isAwaitingJoiner && follower(on: broker)?.isAwaited == true
   }
 
   /// Proposes adding followers that hold everything that may have been acknowledged, and no deleted records: records

@@ -76,7 +76,7 @@ final class FollowerOutlet {
   private func news(of replica: BrokerReplica) -> FeedNews {
     var isCatchingUp = false
     if case .leader(let leadership) = replica.partition.role {
-      isCatchingUp = !leadership.inSync.committed.contains(member.broker)
+      isCatchingUp = !leadership.waits(for: member.broker)
     }
     return FeedNews(
       writtenEndOffset: replica.storage.log.writtenEnd.offset, highWatermark: replica.partition.highWatermark ?? .zero,

@@ -88,6 +88,7 @@ extension BrokerCalls {
       let bounds = try partition.bounds(for: item)
       let log = partition.log
       func found(_ result: Result<TimestampedOffset?, LogFailure>) {
+        partition.noteRead()
         switch result {
         case .success(let found?):
           var listed = partition.listed(found.offset, log.epochs.epoch(at: found.offset) ?? bounds.leaderEpoch)

@@ -38,6 +38,14 @@ extension LocalPartition {
       "offset \(offset) is beyond the end of \(state.name) here, but another broker may lead by now")
   }
 
+  /// The key that deduplicates log messages. A disk's failure is logged once for all its logs.
+  func logKey(of failure: LogFailure) -> String {
+    switch failure {
+    case .diskFull, .outOfDescriptors, .outOfMemory: "\(folder) \(failure.reason)"
+    default: failure.reason == .diskFailed ? "\(failure)" : "\(place) \(failure)"
+    }
+  }
+
   /// The reason why the replica cannot be used; nil if it can.
   var problem: Refusal? {
     if let damage = lane.health.damage(of: place) { return damage.refusal }

@@ -264,7 +264,9 @@ final class LocalPartition {
       log.highWatermark = offset
       lane.replication.logGrew(self)
       readers?.callThrottled(on: loop)
-    case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
+    case .proposeInSyncSet(let proposal):
+      lane.proposals.add(proposal, for: place, of: state.own)
+      lane.replication.logGrew(self)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
     case .askLeader(let leader, let position):
       awaitsRoom = cannotCatchUp
@@ -428,6 +430,7 @@ final class LocalPartition {
   /// Notes that a follower holds everything from `logStart` up to `held`.
   func followerHolds(_ replica: InSyncSet.Member, _ epoch: LeaderEpoch, _ held: Offset, from logStart: Offset) {
     handle(.followerHolds(replica, leaderEpoch: epoch, held: held, logStart: logStart))
+    if state.isAwaitingJoiner { lane.replication.logGrew(self) }
   }
 
   /// Takes the coordinator's answer to a proposed in-sync set.
@@ -496,14 +499,6 @@ final class LocalPartition {
     }
   }
 
-  /// The key that deduplicates log messages. A disk's failure is logged once for all its logs.
-  private func logKey(of failure: LogFailure) -> String {
-    switch failure {
-    case .diskFull, .outOfDescriptors, .outOfMemory: "\(folder) \(failure.reason)"
-    default: failure.reason == .diskFailed ? "\(failure)" : "\(place) \(failure)"
-    }
-  }
-
   /// Logs a failure of the log, tells the coordinator if it is permanent, and returns the refusal for callers.
   @discardableResult func report(_ failure: LogFailure) -> Refusal {
     if case .deleted(let offset) = failure { return outOfRange(offset) }
@@ -539,6 +534,12 @@ final class LocalPartition {
     if !partition.members.contains(state.broker) { fail(refusal) }
   }
 
+  /// Has the files that a reader opens closed at the next rest.
+  func noteRead() {
+    readTurn = lane.visitTurn
+    if visitTurn == .max { visitTurn = lane.visit(self, in: Self.turnsToRest) }
+  }
+
   /// The bounds for reading from `offset`.
   ///
   /// An offset beyond the log's end does not exist if this broker leads. But once its lease has expired, another broker
@@ -549,11 +550,7 @@ final class LocalPartition {
       log.bypassesCache = false
       if visitTurn == .max { visitTurn = lane.visit(self, in: turnsToVisit ?? 1) }
     }
-    if offset < log.logEndOffset {
-      // The files that a reader opens are closed at the next rest.
-      readTurn = lane.visitTurn
-      if visitTurn == .max { visitTurn = lane.visit(self, in: Self.turnsToRest) }
-    }
+    if offset < log.logEndOffset { noteRead() }
     do { return try state.bounds(from: offset, mayFollow: mayFollow) } catch {
       guard isBeyondEnd(offset, error), !lane.lease.holds else { throw error }
       throw anotherMayLead(offset)

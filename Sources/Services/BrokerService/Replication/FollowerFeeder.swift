@@ -111,7 +111,7 @@ final class FollowerFeeder {
   private func news(of partition: LocalPartition) -> FeedNews {
     var isCatchingUp = false
     if case .leader(let leadership) = partition.state.role {
-      isCatchingUp = !leadership.inSync.committed.contains(member.broker)
+      isCatchingUp = !leadership.waits(for: member.broker)
     }
     return FeedNews(
       writtenEndOffset: partition.log.writtenEndOffset, highWatermark: partition.state.highWatermark ?? .zero,

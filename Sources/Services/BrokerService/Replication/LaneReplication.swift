@@ -227,7 +227,7 @@ final class LaneReplication: DeferredWork {
     }
   }
 
-  /// Called when a leader's log has grown or its high watermark has moved.
+  /// Called when a leader's log has grown, or its high watermark has moved or waits for another follower.
   func logGrew(_ partition: LocalPartition) {
     guard let feeders = followers[partition.place], !feeders.isEmpty else { return }
     grown[partition.place] = partition
