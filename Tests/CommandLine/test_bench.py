@@ -262,7 +262,8 @@ def test_an_interrupted_measurement_leaves_no_topic_behind(newswire, begin, numb
         return {word for word in newswire("topics", "list")[1].split() if word.startswith("bench-")}
 
     before = topics()
-    running = begin("bench", "produce", "--rate", 100, "--records", 100_000)
+    running = begin("bench", "produce", "--rate", 100, "--records", 100_000,
+                    preexec_fn=lambda: signal.signal(number, signal.SIG_DFL))
     until("the measurement has its topic", lambda: topics() - before)
     running.send_signal(number)
     assert running.wait(20) == 130

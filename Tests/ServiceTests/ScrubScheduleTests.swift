@@ -43,6 +43,14 @@ struct ScrubScheduleTests {
     #expect(schedule.next(among: replicas(places), at: after(103)) == places[1])
   }
 
+  @Test("one whose pass is to be repeated is due at once")
+  func repeated() {
+    var schedule = ScrubSchedule(interval: .seconds(100))
+    while schedule.next(among: replicas(places), at: after(0)) != nil { schedule.passed(at: after(0)) }
+    schedule.repeatPass(of: places[1])
+    #expect(schedule.next(among: replicas(places), at: after(1)) == places[1])
+  }
+
   @Test("a pass ends when it has read more than the log held at first, however fast that grows")
   func growing() {
     var schedule = ScrubSchedule(interval: .seconds(100))

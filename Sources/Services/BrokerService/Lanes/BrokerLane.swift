@@ -155,14 +155,15 @@ final class BrokerLane {
     if visits.turn.isMultiple(of: Self.turnsToRest) { rest() }
   }
 
-  /// A partition's only replica has no other to be copied from. It is whole again once its damaged segments are gone.
+  /// A partition's only replica has no other to be copied from. Its damage is gone with the segments that had it.
   private func forgetRemovedDamage() {
     for (place, offset) in health.damagedOffsets {
       guard let log = partitions[place]?.log, log.state.isUsable, log.ends.keptStartOffset > offset,
         image.partition(place)?.replicas.count == 1
       else { continue }
       health.forget(place)
-      logger.info("replica whole again: its damaged segments have been deleted", ["partition": "\(place)"])
+      scrubber.repeatPass(of: place)
+      logger.info("damaged segments deleted: the replica is checked again", ["partition": "\(place)"])
     }
   }
 

@@ -512,7 +512,8 @@ final class LocalPartition {
     switch failure {
     case .disk: lane.health.failed(folder, failure)
     case .diskFull: lane.health.full(folder, failure)
-    case .damaged(let file, _, _): reportDamage(refusal, upTo: LogFile(name: file)?.segment?.base ?? log.logEndOffset)
+    case .damaged(let file, _, _):
+      reportDamage(refusal, upTo: LogFile(name: file)?.segment?.base ?? max(log.logEndOffset - 1, .zero))
     case .undecodable, .unsupportedVersion, .wrongFolder, .outOfDescriptors, .outOfMemory, .overloaded, .deleted,
       .closed:
       break

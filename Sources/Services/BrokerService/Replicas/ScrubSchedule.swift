@@ -70,6 +70,9 @@ struct ScrubSchedule {
     current = current.map { ($0.place, place, ($0.bytesLeft ?? logBytes) - bytes) }
   }
 
+  /// Makes a replica due for the next round, whenever its last pass was.
+  mutating func repeatPass(of place: TopicPartition) { passes[place] = nil }
+
   /// Ends the current pass, because the replica has been read completely or cannot be read any further.
   mutating func passed(at now: Instant) {
     guard let current else { return }

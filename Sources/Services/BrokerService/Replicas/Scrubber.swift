@@ -73,6 +73,9 @@ final class Scrubber {
   /// Stops scrubbing.
   func stop() { isStopped = true }
 
+  /// Has a replica read again soon, because its last pass ended at damage that is gone.
+  func repeatPass(of place: TopicPartition) { schedule.repeatPass(of: place) }
+
   private func goOn(after pause: Duration) {
     guard !isStopped else { return }
     _ = lane.loop.schedule(after: pause) { [weak self] in self?.readPiece() }
