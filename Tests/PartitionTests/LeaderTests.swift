@@ -225,14 +225,22 @@ struct LeaderTests {
 
   @Test("a follower that is awaited or proposed no longer counts as catching up")
   func awaitedJoiner() throws {
-    func waits(_ bench: Bench) -> [Bool] {
-      guard case .leader(let leadership) = bench.partition.role else { return [] }
-      return [2, 3].map { leadership.waits(for: BrokerID($0)) }
+    func catchingUp(_ bench: Bench) -> [Int32] { [2, 3].filter { bench.partition.isCatchingUp(BrokerID($0)) } }
+    var bench = try bench(isr: [1], ["min.insync.replicas": "1"])
+    var hurried: [Int64] = []
+    for step in 0...20 as ClosedRange<Int64> {
+      #expect(catchingUp(bench) == [2, 3])
+      bench.instant = bench.instant + .milliseconds(100)
+      _ = try bench.produce(UInt64(step) + 10, [1])
+      _ = bench.sync()
+      if bench.holds(2, 10 + step).contains(.hurryFollowers) { hurried.append(step) }
     }
-    #expect(waits(try bench(isr: [1], ["min.insync.replicas": "1"])) == [false, false])
-    var joining = try benchWithLateFollower()
-    #expect(joining.partition.isAwaitingJoiner && waits(joining) == [true, false])
-    #expect(joining.holds(2, 32).proposed == [[1, 2]] && waits(joining) == [true, false])
+    #expect(hurried == [20] && catchingUp(bench) == [3])
+    #expect(!bench.holds(2, 30).contains(.hurryFollowers))
+    #expect(bench.holds(2, 31).proposed == [[1, 2]] && catchingUp(bench) == [3])
+
+    var quiet = try self.bench(isr: [1], ["min.insync.replicas": "1"])
+    #expect(quiet.holds(3, 10).contains(.hurryFollowers) && catchingUp(quiet) == [2])
   }
 
   @Test("a follower that is always a little behind a growing log stays in sync")

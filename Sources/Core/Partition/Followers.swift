@@ -97,8 +97,12 @@ extension Partition {
     if counts { inSyncSetChanged(moment, into: &effects) }
   }
 
-  /// True while this replica leads, and its high watermark waits for a follower to join the in-sync set.
-  public var isAwaitingJoiner: Bool {
+  /// True if this replica leads, and no write waits for the follower on `broker`, which may therefore be throttled.
+  public func isCatchingUp(_ broker: BrokerID) -> Bool {
+    if case .leader(let leadership) = role { !leadership.waits(for: broker) } else { false }
+  }
+
+  private var isAwaitingJoiner: Bool {
     if case .leader(let leadership) = role { leadership.isAwaitingJoiner } else { false }
   }
 
@@ -128,7 +132,7 @@ extension Partition {
   /// Advances the high watermark first, then proposes followers that have reached it.
   mutating func inSyncSetChanged(_ moment: Moment, into effects: inout [PartitionEffect]) {
     guard var leadership = takeLeadership() else { return }
-    leadership.awaitJoiner(at: moment.instant)
+    leadership.awaitJoiner(at: moment.instant, into: &effects)
     leadership.advanceWatermark(log: log, configuration: configuration, into: &effects)
     leadership.answerDeletions(log, configuration, into: &effects)
     let wasAwaiting = leadership.isAwaitingJoiner

@@ -21,7 +21,7 @@ public struct Leadership: Sendable {
   /// The state of a follower that has reported its position.
   struct Follower: Sendable {
     let broker: BrokerID
-    /// True if it is the joiner, while the leadership awaits one. Fills the broker's padding.
+    /// True while the high watermark and deletions wait for it, so that it can join. Fills the broker's padding.
     var isAwaited = false
     /// The epoch of the process that reported it.
     let epoch: BrokerEpoch
@@ -43,8 +43,6 @@ public struct Leadership: Sendable {
 
   /// The leader epoch.
   public let epoch: LeaderEpoch
-  /// True while the high watermark and deletions wait, so that a follower can join. Fills the epoch's padding.
-  private(set) var isAwaitingJoiner = false
   /// The end of the log when the leadership began. A follower behind it may lack acknowledged records.
   public private(set) var startOffset: Offset
   /// The replicas that hold everything acknowledged, including this one. Only the coordinator changes it.
@@ -244,12 +242,12 @@ public struct Leadership: Sendable {
 
   /// Decides whether the high watermark waits for a follower that is not in sync. Under steady writes, it would
   /// otherwise have moved on by each report of one that confirms later than the others, which could never join.
-  mutating func awaitJoiner(at now: Instant) {
-    let wasAwaiting = exchange(&isAwaitingJoiner, with: false)
-    guard inSync.committed.count < replicas.count, mayPropose(at: now) else { return }
+  mutating func awaitJoiner(at now: Instant, into effects: inout [PartitionEffect]) {
+    guard inSync.committed.count < replicas.count, mayPropose(at: now) else { return stopAwaiting() }
+    let wasAwaiting = isAwaitingJoiner
     for index in followers.indices {
-      followers[index].isAwaited = false
       let follower = followers[index]
+      followers[index].isAwaited = false
       guard !inSync.committed.contains(follower.broker),
         candidates.contains(InSyncSet.Member(broker: follower.broker, epoch: follower.epoch))
       else { continue }
@@ -257,16 +255,24 @@ public struct Leadership: Sendable {
       if time >= Self.joinWait.upperBound {
         followers[index].closeSince = now
       } else if Self.joinWait.contains(time), now - follower.caughtUpAt <= Self.closeLagMax {
-        (isAwaitingJoiner, followers[index].isAwaited) = (true, true)
+        followers[index].isAwaited = true
+        if !follower.isAwaited { effects.append(.hurryFollowers) }
       }
     }
     guard wasAwaiting, !isAwaitingJoiner else { return }
     for index in followers.indices { followers[index].closeSince = now + Self.joinBackoff }
   }
 
+  /// True while the high watermark and deletions wait, so that a follower can join.
+  var isAwaitingJoiner: Bool { followers.contains(where: \.isAwaited) }
+
+  private mutating func stopAwaiting() {
+    for index in followers.indices where followers[index].isAwaited { followers[index].isAwaited = false }
+  }
+
   /// True if the high watermark waits for the follower on `broker`, so that nothing may slow it down.
-  public func waits(for broker: BrokerID) -> Bool {
-    inSync.maximal.contains(broker) || isAwaitingJoiner && follower(on: broker)?.isAwaited == true
+  func waits(for broker: BrokerID) -> Bool {
+    inSync.maximal.contains(broker) || follower(on: broker)?.isAwaited == true
   }
 
   /// Proposes adding followers that hold everything that may have been acknowledged, and no deleted records: records
@@ -285,6 +291,7 @@ public struct Leadership: Sendable {
     }
     guard !fit.isEmpty else { return }
     propose(inSync.committed + fit.map(\.broker), at: now, into: &effects)
+    effects.append(.hurryFollowers)
   }
 
   /// Proposes removing followers that have not been caught up for too long.
@@ -311,7 +318,8 @@ public struct Leadership: Sendable {
       broker == own.broker
         ? own : InSyncSet.Member(broker: broker, epoch: follower(on: broker)?.epoch ?? BrokerEpoch(-1))
     }
-    (proposedAt, isAwaitingJoiner) = (now, false)
+    proposedAt = now
+    stopAwaiting()
     effects.append(.proposeInSyncSet(inSync.propose(members, leaderEpoch: epoch)))
   }
 

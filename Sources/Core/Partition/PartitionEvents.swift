@@ -209,6 +209,8 @@ public enum PartitionEffect: Hashable, Sendable {
   case highWatermarkMoved(Offset)
   /// Propose this in-sync set to the coordinator.
   case proposeInSyncSet(InSyncSet.Proposal)
+  /// Stop throttling the followers that no longer count as catching up: writes wait for them from now on.
+  case hurryFollowers
   /// Answer a follower that reported its position. If the logs agree, start sending batches from its end.
   case answerFollower(ReplicaPosition, FollowerAnswer)
   /// Send this replica's position to the leader, which will answer.

@@ -228,7 +228,6 @@ final class BrokerReplica {
       if intake.answered(position, answer) { handle(.leaderAnswered(to: position, answer)) }
     case .holds(let member, let epoch, let held, let logStart, let creditBytes):
       handle(.followerHolds(member, leaderEpoch: epoch, held: held, logStart: logStart))
-      if partition.isAwaitingJoiner { broker.logGrew(self) }
       broker.outlet(to: member).creditGiven(place, creditBytes)
     case .batches(let epoch, let base, let stored, let highWatermark, let logStart):
       let (base, stored) = following(base, stored)
@@ -308,9 +307,8 @@ final class BrokerReplica {
       storage.log.highWatermark = offset
       watermarkMoved(to: offset)
       broker.logGrew(self)
-    case .proposeInSyncSet(let proposal):
-      broker.propose(proposal, for: self)
-      broker.logGrew(self)
+    case .proposeInSyncSet(let proposal): broker.propose(proposal, for: self)
+    case .hurryFollowers: broker.logGrew(self)
     case .answerFollower(let position, let answer):
       broker.outlet(to: position.replica).answer(position, answer, of: self)
     case .askLeader(let leader, let position):

@@ -74,13 +74,9 @@ final class FollowerOutlet {
   }
 
   private func news(of replica: BrokerReplica) -> FeedNews {
-    var isCatchingUp = false
-    if case .leader(let leadership) = replica.partition.role {
-      isCatchingUp = !leadership.waits(for: member.broker)
-    }
-    return FeedNews(
+    FeedNews(
       writtenEndOffset: replica.storage.log.writtenEnd.offset, highWatermark: replica.partition.highWatermark ?? .zero,
-      logStartOffset: replica.storage.log.logStartOffset, isCatchingUp: isCatchingUp)
+      logStartOffset: replica.storage.log.logStartOffset, isCatchingUp: replica.partition.isCatchingUp(member.broker))
   }
 
   private func handle(_ event: FeedEvent) {

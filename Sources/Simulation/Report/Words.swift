@@ -48,6 +48,7 @@ func describe(_ effect: PartitionEffect) -> String {
   case .highWatermarkMoved(let offset): "watermark \(offset)"
   case .proposeInSyncSet(let proposal):
     "propose in sync \(proposal.members.map { "\($0.broker)(\($0.epoch))" }) on partition epoch \(proposal.partitionEpoch)"
+  case .hurryFollowers: "hurry the followers"
   case .answerFollower(let position, let answer): "answer \(describe(position)): \(describe(answer))"
   case .askLeader(let leader, let position): "ask \(leader): \(describe(position))"
   case .recordsDeleted(let request, let start): "deleted \(request): the log starts at \(start)"

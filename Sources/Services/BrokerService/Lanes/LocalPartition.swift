@@ -264,9 +264,8 @@ final class LocalPartition {
       log.highWatermark = offset
       lane.replication.logGrew(self)
       readers?.callThrottled(on: loop)
-    case .proposeInSyncSet(let proposal):
-      lane.proposals.add(proposal, for: place, of: state.own)
-      lane.replication.logGrew(self)
+    case .proposeInSyncSet(let proposal): lane.proposals.add(proposal, for: place, of: state.own)
+    case .hurryFollowers: lane.replication.logGrew(self)
     case .answerFollower(let position, let answer): lane.replication.answer(position, answer, for: self)
     case .askLeader(let leader, let position):
       awaitsRoom = cannotCatchUp
@@ -430,7 +429,6 @@ final class LocalPartition {
   /// Notes that a follower holds everything from `logStart` up to `held`.
   func followerHolds(_ replica: InSyncSet.Member, _ epoch: LeaderEpoch, _ held: Offset, from logStart: Offset) {
     handle(.followerHolds(replica, leaderEpoch: epoch, held: held, logStart: logStart))
-    if state.isAwaitingJoiner { lane.replication.logGrew(self) }
   }
 
   /// Takes the coordinator's answer to a proposed in-sync set.

@@ -109,13 +109,9 @@ final class FollowerFeeder {
   }
 
   private func news(of partition: LocalPartition) -> FeedNews {
-    var isCatchingUp = false
-    if case .leader(let leadership) = partition.state.role {
-      isCatchingUp = !leadership.waits(for: member.broker)
-    }
-    return FeedNews(
+    FeedNews(
       writtenEndOffset: partition.log.writtenEndOffset, highWatermark: partition.state.highWatermark ?? .zero,
-      logStartOffset: partition.log.logStartOffset, isCatchingUp: isCatchingUp)
+      logStartOffset: partition.log.logStartOffset, isCatchingUp: partition.state.isCatchingUp(member.broker))
   }
 
   private func handle(_ event: FeedEvent) {
