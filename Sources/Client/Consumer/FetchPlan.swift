@@ -48,7 +48,7 @@ struct FetchPlan {
     var epochs: [NewswireV1.EpochStart] = []
     var reading = Reading.waits(until: nil)
     var failures = 0
-    /// The broker at which reading failed last; nil if the partition has had an answer since, or been without a leader.
+    /// The broker at which reading failed last; nil if the partition has been without a leader since.
     var failedAt: Int32?
     /// The first high watermark heard of, for a reader that stops there.
     var end: Int64?
@@ -146,7 +146,6 @@ struct FetchPlan {
     if let leaderEpoch { entries[partition]!.leaderEpoch = leaderEpoch }
     if !epochs.isEmpty { entries[partition]!.epochs = epochs }
     entries[partition]!.failures = 0
-    entries[partition]!.failedAt = nil
     entries[partition]!.unknownSince = nil
     if isEnd {
       entries[partition]!.reading = .ended

@@ -12,14 +12,18 @@ internal import Synchronization
 /// Each registration and heartbeat reports it to the coordinator, which moves leadership to other brokers where
 /// possible.
 final class DiskHealth: Sendable {
+  private struct Damaged {
+    var damage: ReplicaDamage
+    /// If all damage lies in segments: an offset in the last such segment.
+    var upTo: Offset?
+  }
+
   private struct State {
     var failed: [UUID128: LogFailure] = [:]
     var full: [UUID128: Refusal] = [:]
     var rooms: [UUID128: Int] = [:]
     var hanging: Set<UUID128> = []
-    var damaged: [TopicPartition: ReplicaDamage] = [:]
-    /// For replicas whose damage all lies in segments: an offset in the last such segment.
-    var damagedOffsets: [TopicPartition: Offset] = [:]
+    var damaged: [TopicPartition: Damaged] = [:]
     var unsynced: [NewswireInternalV1.DamagedLog] = []
     var shortened: [TopicPartition: OffsetAndEpoch] = [:]
   }
@@ -138,11 +142,9 @@ final class DiskHealth: Sendable {
   /// leader's. The damage lies in the segment with `offset` or an earlier one; nil if it may lie elsewhere.
   func damaged(_ place: TopicPartition, _ damage: ReplicaDamage, upTo offset: Offset? = nil) {
     let isNew = state.withLock { state in
-      let isNew = state.damaged[place] == nil
-      let known = isNew ? offset : state.damagedOffsets[place]
-      state.damagedOffsets[place] = offset.flatMap { offset in known.map { max($0, offset) } }
-      if isNew { state.damaged[place] = damage }
-      return isNew
+      var known = state.damaged[place] ?? Damaged(damage: damage, upTo: offset)
+      known.upTo = offset.flatMap { offset in known.upTo.map { max($0, offset) } }
+      return state.damaged.updateValue(known, forKey: place) == nil
     }
     guard isNew else { return }
     logger.error("replica damaged", ["partition": "\(place)", "cause": "\(damage.refusal.message)"])
@@ -151,19 +153,17 @@ final class DiskHealth: Sendable {
 
   /// Replaces the damage that has been noted, if it still is. The next heartbeat reports it.
   func renew(_ place: TopicPartition, _ damage: ReplicaDamage) {
-    state.withLock { if $0.damaged[place] != nil { $0.damaged[place] = damage } }
+    state.withLock { $0.damaged[place]?.damage = damage }
   }
 
   /// Clears the damage, because the replica starts over, or it or its damaged segments have been removed.
-  func forget(_ place: TopicPartition) {
-    state.withLock { ($0.damaged[place], $0.damagedOffsets[place]) = (nil, nil) }
-  }
+  func forget(_ place: TopicPartition) { state.withLock { $0.damaged[place] = nil } }
 
   /// The replicas that are whole again once this offset has left the disk.
-  var damagedOffsets: [TopicPartition: Offset] { state.withLock { $0.damagedOffsets } }
+  var damagedOffsets: [TopicPartition: Offset] { state.withLock { $0.damaged.compactMapValues(\.upTo) } }
 
   /// The damage of a replica; nil if there is none.
-  func damage(of place: TopicPartition) -> ReplicaDamage? { state.withLock { $0.damaged[place] } }
+  func damage(of place: TopicPartition) -> ReplicaDamage? { state.withLock { $0.damaged[place]?.damage } }
 
   /// The damaged replicas.
   var damagedPlaces: [TopicPartition] { state.withLock { $0.damaged.keys.sorted() } }
@@ -171,7 +171,7 @@ final class DiskHealth: Sendable {
   /// The damaged replicas to report to the coordinator. Those that may only be shorter than they were are reported until
   /// the process has registered: they catch up like any follower.
   var damagedLogs: [NewswireInternalV1.DamagedLog] {
-    let (damaged, shortened) = state.withLock { ($0.damaged, $0.shortened) }
+    let (damaged, shortened) = state.withLock { ($0.damaged.mapValues(\.damage), $0.shortened) }
     let logs = damaged.sorted { $0.key < $1.key }.map { place, damage in
       Self.wire(place, damage.found.end, damage.found.leaderEpoch)
     }
