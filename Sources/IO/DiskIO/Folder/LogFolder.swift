@@ -352,26 +352,18 @@ public final class LogFolder: Sendable {
     OpenedLog(decisions: LogDecisions(log), files: files, decompressor: decompressor, report: report)
   }
 
-  /// Opens many logs in parallel on `threadsCount` threads. Returns the results in the same order.
+  /// Opens many logs in parallel. Returns the results in the same order.
   public func open(
-    _ wanted: [(partition: TopicPartition, configuration: LogConfiguration)], now: Timestamp, threadsCount: Int = 8
+    _ wanted: [(partition: TopicPartition, configuration: LogConfiguration)], now: Timestamp
   ) -> [Result<OpenedLog, LogFailure>] {
-    let next = Atomic<Int>(0)
     let leftovers = Leftovers(on: cache.fileSystem)
-    let results = Mutex([Result<OpenedLog, LogFailure>?](repeating: nil, count: wanted.count))
-    withThreads(min(threadsCount, wanted.count)) {
-      let others = OpeningTogether(leftovers: leftovers, memory: AlignedMemory())
-      while true {
-        let index = next.wrappingAdd(1, ordering: .relaxed).oldValue
-        guard index < wanted.count else { return }
-        let (partition, configuration) = wanted[index]
-        let result = Result { () throws(LogFailure) in
-          try self.open(partition, configuration: configuration, now: now, with: others)
-        }
-        results.withLock { $0[index] = result }
+    return wanted.concurrentMap(threadsCount: 8) {
+      OpeningTogether(leftovers: leftovers, memory: AlignedMemory())
+    } _: { log, others in
+      Result { () throws(LogFailure) in
+        try self.open(log.partition, configuration: log.configuration, now: now, with: others)
       }
     }
-    return results.withLock { $0.map { $0 ?? .failure(.closed) } }
   }
 
   /// Marks replicas as deleted, all with one sync. The next start removes any that `delete` has not.
@@ -450,12 +442,6 @@ public final class LogFolder: Sendable {
     guard code == 0 else { throw SystemCalls.failure("renaming", folder, code: code) }
     if syncs { try SystemCalls.syncFolder(path) }
   }
-}
-
-/// Runs `body` on `count` threads and waits for all of them.
-private func withThreads(_ count: Int, _ body: @escaping @Sendable () -> Void) {
-  let threads = (0..<max(count, 0)).map { NamedThread("open-\($0)", body) }
-  for thread in threads { thread.join() }
 }
 
 /// Locks a folder against other processes, until it is released or deallocated.

@@ -19,14 +19,17 @@ struct BrokerFolders: Sendable {
   /// Opens or creates the folders at `paths`. Throws if one is in use, damaged or belongs to another cluster. A folder
   /// is left out if its disk has failed or is too full to replay its journals, provided that another one can be opened.
   init(paths: [String], logger: Logger) throws {
-    var random = SystemRandom()
+    let outcomes = paths.concurrentMap { path in
+      var random = SystemRandom()
+      return Result { () throws(LogFailure) in
+        try LogFolder(path: path, random: &random, folderCount: paths.count, decompressor: decompressRecords)
+      }
+    }
     var folders: [LogFolder] = []
     var leftOut: [(path: String, failure: LogFailure)] = []
-    for path in paths {
+    for (path, outcome) in zip(paths, outcomes) {
       do throws(LogFailure) {
-        folders.append(
-          try LogFolder(
-            path: path, random: &random, folderCount: paths.count, decompressor: decompressRecords))
+        folders.append(try outcome.get())
       } catch {
         guard Self.isOfDisk(error) else { throw error }
         logger.error("disk folder left out", ["folder": "\(path)", "cause": "\(error)"])
@@ -90,18 +93,16 @@ struct BrokerFolders: Sendable {
 
   subscript(id: UUID128) -> LogFolder? { all.first { $0.id == id } }
 
-  /// Opens all replicas in the folders, several in parallel.
+  /// Opens all replicas, in all folders at once.
   func openAll(now: Timestamp, logger: Logger) throws -> [FoundReplica<OpenedLog>] {
-    var found: [FoundReplica<OpenedLog>] = []
-    for folder in all {
-      let places = try folder.partitions()
-      let outcomes = folder.open(places.map { ($0, LogConfiguration()) }, now: now)
-      for (place, outcome) in zip(places, outcomes) {
+    let listed = try all.map { folder in (folder, try folder.partitions()) }
+    let found = listed.concurrentMap { folder, places in
+      zip(places, folder.open(places.map { ($0, LogConfiguration()) }, now: now)).map { place, outcome in
         report(place, folder, outcome, logger)
-        found.append(FoundReplica(place: place, folder: folder.id, outcome: outcome))
+        return FoundReplica(place: place, folder: folder.id, outcome: outcome)
       }
     }
-    return found
+    return Array(found.joined())
   }
 
   private func report(

@@ -1,0 +1,28 @@
+internal import Synchronization
+
+extension Array where Element: Sendable {
+  /// Transforms each element on a thread of its own, for work that waits for different disks. Blocks until all are done.
+  public func concurrentMap<T: Sendable>(_ transform: @escaping @Sendable (Element) -> T) -> [T] {
+    concurrentMap(threadsCount: count, scratch: {}) { element, _ in transform(element) }
+  }
+
+  /// Transforms the elements on up to `threadsCount` threads, each with its own `scratch`. Keeps their order.
+  func concurrentMap<Scratch, T: Sendable>(
+    threadsCount: Int, scratch: @escaping @Sendable () -> Scratch,
+    _ transform: @escaping @Sendable (Element, Scratch) -> T
+  ) -> [T] {
+    let next = Atomic(0)
+    let results = Mutex([T?](repeating: nil, count: count))
+    let threads = (0..<Swift.min(threadsCount, count)).map { number in
+      NamedThread("open-\(number)") {
+        let scratch = scratch()
+        while case let index = next.wrappingAdd(1, ordering: .relaxed).oldValue, index < count {
+          let result = transform(self[index], scratch)
+          results.withLock { $0[index] = result }
+        }
+      }
+    }
+    for thread in threads { thread.join() }
+    return results.withLock { $0.compactMap { $0 } }
+  }
+}
