@@ -60,12 +60,16 @@ extension FoundReplica: Sendable where Log: Sendable {}
 struct UnplacedReplicas<Log: ReplicaLog> {
   private var firsts: [TopicPartition: FoundReplica<Log>]
   /// Further copies of the same replicas in other folders.
-  private var copies: [FoundReplica<Log>] = []
+  private var copies: [TopicPartition: [FoundReplica<Log>]] = [:]
 
   init(_ found: [FoundReplica<Log>]) {
     firsts = Dictionary(minimumCapacity: found.count)
     for replica in found {
-      if firsts[replica.place] == nil { firsts[replica.place] = replica } else { copies.append(replica) }
+      if firsts[replica.place] == nil {
+        firsts[replica.place] = replica
+      } else {
+        copies[replica.place, default: []].append(replica)
+      }
     }
   }
 
@@ -74,10 +78,9 @@ struct UnplacedReplicas<Log: ReplicaLog> {
   /// Removes and returns all copies of a replica.
   mutating func take(_ place: TopicPartition) -> [FoundReplica<Log>] {
     guard let first = firsts.removeValue(forKey: place) else { return [] }
-    // Free the dictionary's storage once it is empty.
-    if firsts.isEmpty { firsts = [:] }
-    let others = copies.filter { $0.place == place }
-    if !others.isEmpty { copies.removeAll { $0.place == place } }
+    let others = copies.removeValue(forKey: place) ?? []
+    // Free the dictionaries' storage once they are empty.
+    if firsts.isEmpty { (firsts, copies) = ([:], [:]) }
     return [first] + others
   }
 }
