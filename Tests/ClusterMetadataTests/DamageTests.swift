@@ -344,6 +344,35 @@ struct DamageTests {
     }
   }
 
+  @Test("a move that cannot copy past damage leaves its turn to the next one")
+  func moveOfDamaged() throws {
+    var policy = MetadataPolicy()
+    policy.concurrentMovesMax = 1
+    var cluster = try Cluster(brokers: 2, policy: policy)
+    try cluster.create("orders", assignments: [[1], [1]])
+    try cluster.ask(.drainBroker(BrokerID(1), isDraining: true, validateOnly: false))
+    #expect(try cluster.partitions("orders").map(\.adding) == [ids(2), []])
+    try tellDamage(&cluster, of: 1, foundIn: try state(cluster).leaderEpoch, end: position(0, 10))
+    try cluster.pass(.seconds(1))
+    #expect(try cluster.partitions("orders").map(\.adding) == [ids(2), ids(2)])
+  }
+
+  @Test("balancing passes over a damaged replica, and does not wait for its move", arguments: [false, true])
+  func balanceWithDamaged(isMoving: Bool) throws {
+    var policy = MetadataPolicy()
+    policy.lease = .seconds(60)
+    var cluster = try Cluster(brokers: 2, policy: policy)
+    try cluster.create("orders", assignments: Array(repeating: [1], count: 20))
+    if isMoving {
+      let first = ElectLeaders.Target(topic: .name("orders"), partition: PartitionIndex(0))
+      try cluster.ask(.reassignPartitions(ReassignPartitions(moves: [.init(first, to: ids(2))])))
+    }
+    try tellDamage(&cluster, of: 1, foundIn: try state(cluster).leaderEpoch, end: position(0, 10))
+    try cluster.pass(policy.balancePause)
+    let moving = try cluster.partitions("orders").enumerated().filter { !$1.target.isEmpty }.map(\.offset)
+    #expect(moving == (isMoving ? [0] : []) + [1, 2, 3, 4])
+  }
+
   private func tellDamage(
     _ cluster: inout Cluster, of id: Int32, foundIn epoch: LeaderEpoch, end: OffsetAndEpoch = .nothing
   ) throws {

@@ -39,6 +39,18 @@ extension LeadershipTests {
     #expect(try state(cluster).leader == BrokerID(1))
   }
 
+  @Test("a drain is stuck while the new replica cannot reach the only one")
+  func drainOfCutOff() throws {
+    var cluster = try established(Cluster(brokers: 3))
+    try cluster.create("orders", assignments: [[1]])
+    let drain = MetadataRequest.drainBroker(BrokerID(1), isDraining: true, validateOnly: false)
+    for stuckCount in [0, 1] {
+      guard case .brokerDrained(let load) = try cluster.ask(drain) else { throw UnexpectedReply() }
+      #expect(load.stuckCount == stuckCount)
+      try cutOffFirst(in: &cluster)
+    }
+  }
+
   @Test("a broker that is cut off in both directions deposes nobody")
   func cutOffFollower() throws {
     var cluster = try established(threeReplicas())

@@ -166,6 +166,18 @@ extension MoveTests {
     #expect(try state(cluster).target == ids(1, 2, 5))
   }
 
+  @Test("a drain does not fall back on a departing replica if that loses a rack")
+  func drainDuringMoveKeepsRacks() throws {
+    var cluster = Cluster(policy: quiet())
+    for (id, rack): (Int32, String) in [(2, "b"), (3, "a"), (4, "a"), (5, "b")] {
+      try cluster.start(broker: id, rack: rack)
+    }
+    try cluster.create("orders", assignments: [[3, 2]])
+    try move(&cluster, to: ids(3, 5))
+    _ = try drain(&cluster, 3)
+    #expect(try state(cluster).target == ids(4, 5))
+  }
+
   @Test("a drained broker gets no new partition, even by name")
   func drainedIsNotAssigned() throws {
     var cluster = try Cluster(brokers: 2, policy: quiet())

@@ -58,9 +58,7 @@ extension Draft {
   /// Nothing moves while a broker is unavailable: it may come back, and copying its replicas would have been wasted
   /// work. Nor while one cannot be reached.
   mutating func balance(_ disks: DiskUse) {
-    guard !electSomePreferredLeaders(), counts.runningMoves.isEmpty, counts.waitingMoves.isEmpty,
-      areAllBrokersAvailable
-    else { return }
+    guard !electSomePreferredLeaders(), !hasViableMoves, areAllBrokersAvailable else { return }
     // Where racks keep replicas from moving between the extremes of the cluster, they can still move within a rack.
     let usable = usableBrokers
     let racks = Set(usable.compactMap(\.registration.rack)).sorted()
@@ -72,7 +70,7 @@ extension Draft {
           || groups.contains(where: { moveByNumber(among: $0, &disks) })
       else { break }
     }
-    if counts.waitingMoves.isEmpty { spreadPreferredLeaders() }
+    if !hasViableMoves { spreadPreferredLeaders() }
   }
 
   /// Puts another in-sync replica first where its broker is preferred much less often. That copies nothing.
@@ -159,14 +157,15 @@ extension Draft {
     return false
   }
 
-  /// The partitions, in order, that are not being moved and have a replica that could move between these brokers.
+  /// The partitions, in order, that are not being moved and have a replica that could move between these brokers
+  /// without getting stuck.
   private func movable(
     from most: PlacementBroker, to least: PlacementBroker, _ disks: DiskUse
   ) -> [(place: TopicPartition, state: PartitionState)] {
     image.partitions { state in
-      state.target.isEmpty && state.leader != nil && state.hasReplica(on: most.id) && !state.hasReplica(on: least.id)
-        && fits(least, state, most)
-    }.filter { disks.hasRoom(for: $0.place, on: least.id) }
+      state.target.isEmpty && state.hasReplica(on: most.id) && !state.hasReplica(on: least.id)
+        && fits(least, state, most) && !state.replicas.contains { $0.broker != most.id && isLost($0.broker, state) }
+    }.filter { disks.hasRoom(for: $0.place, on: least.id) && hasSource($0.place, $0.state) }
   }
 
   private mutating func move(

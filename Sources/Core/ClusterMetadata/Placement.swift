@@ -90,8 +90,8 @@ public struct Placement: Sendable {
     return take(index)
   }
 
-  /// Returns the partition's brokers with `leaving` replaced by another one; nil if there is none. Prefers brokers that
-  /// already have a replica, as nothing needs to be copied to them.
+  /// Returns the partition's brokers with `leaving` replaced by another one; nil if there is none. Of those in the least
+  /// used racks, prefers one that already has a replica, as nothing needs to be copied to it.
   mutating func replacement(
     for leaving: BrokerID, in present: [BrokerID], besides holders: [BrokerID], avoiding: [BrokerID] = []
   ) -> [BrokerID]? {
@@ -140,7 +140,7 @@ public struct Placement: Sendable {
       let broker = brokers[candidate]
       guard !present.contains(broker.id), !avoiding.contains(broker.id) else { return nil }
       let rackUses = broker.rack.map { rack in racks.count { $0 == rack } } ?? 0
-      return [holders.contains(broker.id) ? 0 : 1, rackUses, topicReplicas[candidate], broker.replicaCount]
+      return [rackUses, holders.contains(broker.id) ? 0 : 1, topicReplicas[candidate], broker.replicaCount]
     }
     return found.map { take($0).broker }
   }

@@ -63,11 +63,11 @@ extension Draft {
   }
 
   /// Adds replicas for waiting moves, as long as fewer than `concurrentMovesMax` are running. A move that got a new
-  /// target while copying does not count again, and one that waits for a leader or an unavailable broker does not count
+  /// target while copying does not count again, and one that waits for a source or an unavailable broker does not count
   /// at all. It begins even without a leader: if all replicas are lost, an unclean election needs the new one.
   mutating func beginMoves() {
     guard !counts.waitingMoves.isEmpty || !counts.redirectedMoves.isEmpty else { return }
-    var room = policy.concurrentMovesMax - counts.runningMoves.count { image.partition($0).map(isCopying) ?? false }
+    var room = policy.concurrentMovesMax - counts.runningMoves.count(where: isCopying)
     let candidates = counts.redirectedMoves + (room > 0 ? counts.waitingMoves : [])
     guard !candidates.isEmpty else { return }
     let usable = usableBrokers
@@ -90,21 +90,35 @@ extension Draft {
     }
   }
 
-  private func isCopying(_ state: PartitionState) -> Bool {
-    state.leader != nil && !state.adding.contains { isLost($0, state) } && !state.hasCopiedAll
+  private func isCopying(_ place: TopicPartition) -> Bool {
+    guard let state = image.partition(place), !state.hasCopiedAll else { return false }
+    return hasSource(place, state) && !state.adding.contains { isLost($0, state) }
+  }
+
+  /// True if the partition has a leader from which a new replica can copy everything.
+  func hasSource(_ place: TopicPartition, _ state: PartitionState) -> Bool {
+    guard let leader = state.leader else { return false }
+    return !(state.replicationFactor == 1 && hasDamagedLeader(place, state))
+      && !reachability.isCutOff(leader, from: state.replicas, image.brokersByID)
   }
 
   private func hasDamagedLeader(_ place: TopicPartition, _ state: PartitionState) -> Bool {
     state.leader.flatMap { reportedDamage[$0] }?.contains(place) == true
   }
 
-  /// True if a move cannot end as things are: it lacks a sound leader to copy from, a new place, or enough live replicas.
+  /// True if a move cannot end as things are: it lacks a source, a new place, or enough live replicas.
   func isMoveStuck(_ place: TopicPartition, _ state: PartitionState) -> Bool {
     let lost = state.target.filter { isLost($0, state) }
-    return state.leader == nil || lost.contains(where: state.isNewPlace)
-      || (state.replicationFactor == 1 && hasDamagedLeader(place, state))
+    return !hasSource(place, state) || lost.contains(where: state.isNewPlace)
       || state.target.contains { !state.hasReplica(on: $0) && image.broker($0)?.isUsable != true }
       || state.target.count - lost.count < circumstances(place.topic, state).insyncReplicasMinOfTarget
+  }
+
+  /// True if any move, running or waiting, can end as things are.
+  var hasViableMoves: Bool {
+    (counts.runningMoves + counts.waitingMoves).contains { place in
+      image.partition(place).map { !isMoveStuck(place, $0) } ?? false
+    }
   }
 
   /// The brokers that can take new replicas.
