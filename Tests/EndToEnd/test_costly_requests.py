@@ -218,6 +218,32 @@ def test_compressed_messages_that_hold_much_are_opened_one_at_a_time_and_may_be_
         assert {call.code() for call in calls} <= {grpc.StatusCode.NOT_FOUND, grpc.StatusCode.CANCELLED}
 
 
+def test_compressed_messages_of_one_connection_do_not_hold_up_those_of_another(cluster, topic):
+    packed = gzip.compress(broker.ProduceRequest(topic="unknown", records=[types.Record(value=bytes(4_000_000))]).SerializeToString())
+    calls = (frame(1, 4, n, HEADERS_OF_GZIP) + frame(0, 1, n, prefix(len(packed), True) + packed) for n in range(1, 800, 2))
+    ordinary = broker.ProduceRequest(topic=topic, records=[types.Record(value=os.urandom(6000).hex().encode())])
+    with Peer(cluster) as peer:
+        peer.begin()
+        peer.send(b"".join(calls))
+        time.sleep(0.3)
+        began = time.monotonic()
+        cluster.broker().Produce(ordinary, timeout=60, compression=grpc.Compression.Gzip)
+        waited = time.monotonic() - began
+        peer.await_headers(400)
+        assert waited < (time.monotonic() - began) / 4
+
+
+def test_callers_that_send_faster_than_their_messages_are_decompressed_are_slowed_down(tmp_path):
+    # Empty blocks take long to decompress.
+    packed = empty_gzip(200_000) + gzip.compress(os.urandom(700_000))
+    with Cluster(tmp_path, environment={"NEWSWIRE_LOOPS": "1"}) as own, Peer(own) as peer:
+        peer.begin()
+        for n in range(1, 200, 2):
+            assert peer.send(frame(1, 4, n, HEADERS_OF_GZIP) + data(n, prefix(len(packed), True) + packed) + frame(0, 1, n))
+        peer.await_headers(100)
+        assert peak_bytes(own.pid("broker-1")) < 80 * MIB
+
+
 def test_compressed_messages_that_hold_nothing_are_not_opened_on_the_loop(cluster):
     packed = empty_gzip(2_000_000)
     assert gzip.decompress(packed) == b""

@@ -31,6 +31,7 @@ final class ServerCall {
   private var requestsAreGzip = false
   /// True if the headers say that messages may be compressed.
   private var announcesGzip = false
+  private var inflation: Inflater.Job?
   private var isAnswered = false
   /// True if the last request message was compressed.
   private(set) var requestWasCompressed = false
@@ -286,6 +287,7 @@ final class ServerCall {
     let cancelled = self.cancelled
     self.phase = .over
     self.cancelled = nil
+    if let job = inflation.take() { connection.server.inflater.cancel(job) }
     switch phase {
     case .streaming(let receiver): receiver.closed(end)
     case .collecting, .running, .over: if end != .finished { cancelled?(end) }
@@ -314,11 +316,17 @@ extension ServerCall: HTTP2StreamHandler {
       throw Status(.internal, "a message is marked as compressed, but the call has no grpc-encoding")
     }
     if let plain = try Inflater.quickly(message, bytesMax: stream.messageBytesMax) { return takeInflated(plain) }
-    stream.hold()
-    connection.server.inflater.inTurn(
-      message, bytesMax: stream.messageBytesMax,
-      isWanted: { [self, generation] in self.generation == generation && !isAnswered },
-      completion: { [self] in decompressed($0) })
+    let inflater = connection.server.inflater
+    do throws(Refusal) {
+      let job = try inflater.add(message, bytesMax: stream.messageBytesMax, to: connection.inflations) { [self] in
+        decompressed($0)
+      }
+      inflation = job
+      stream.hold()
+      inflater.slowDown(context, for: job)
+    } catch {
+      throw Status(error, node: connection.facts.node)
+    }
   }
 
   /// A request can be held for as long as its caller likes, so what it has grown to counts towards the budget.
@@ -330,6 +338,8 @@ extension ServerCall: HTTP2StreamHandler {
   }
 
   private func decompressed(_ result: Result<ByteSlice, Status>) {
+    inflation = nil
+    guard !isAnswered else { return }
     let current = generation
     switch result {
     case .success(let plain): takeInflated(plain)

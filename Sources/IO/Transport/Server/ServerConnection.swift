@@ -10,6 +10,8 @@ final class ServerConnection: HTTP2ConnectionOwner {
   private var latestTrailers: (metadata: Metadata, block: HeaderBlock)?
   let deadlines: CallDeadlines
   private(set) lazy var tasks = CallTasks(facts.loop, isOfNode: facts.peer?.node != nil)
+  /// The messages that wait for the loop's `Inflater`.
+  private(set) lazy var inflations = Turns(atOnce: 1)
 
   init(server: ServerLoop, router: Router, facts: ConnectionInfo) {
     self.server = server
