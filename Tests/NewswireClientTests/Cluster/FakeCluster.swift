@@ -17,6 +17,8 @@ final class FakeCluster: Sendable {
     case loseAnswer
     /// Appends, but the answer is lost, and the state of all producers too.
     case loseAnswerAndProducers
+    /// Appends, and waits for the next append. Then a new leader has ten other records in the place of both.
+    case loseAnswerAndNext
     /// Appends the first batch alone, and then begins a new leader epoch without answering.
     case resignAfterFirstBatch
     /// Appends, and then ends the call with this code.

@@ -148,6 +148,9 @@ extension FakeCluster {
       state.withLock { $0.topics[request.topic]!.logs[partition].producers = [:] }
       fallthrough
     case .loseAnswer?: throw Status(.unavailable, "the answer is lost")
+    case .loseAnswerAndNext?:
+      try await replaceAfterNextAppend(request.topic, partition, base..<base + Int64(count))
+      throw Status(.unavailable, "the answer is lost")
     case .endCall(let code)?: throw Status(code, "the call is over")
     case .claimOffset(let offset)?: base = offset
     default: break
@@ -160,6 +163,20 @@ extension FakeCluster {
           partition: Int32(partition), baseOffset: base, recordCount: count, leaderEpoch: epoch, replicas: 1,
           replicasSynced: 1)
       ])
+  }
+
+  private func replaceAfterNextAppend(_ topic: String, _ partition: Int, _ written: Range<Int64>) async throws {
+    repeat {
+      try await Task.sleep(for: .milliseconds(200))
+    } while state.withLock({ $0.topics[topic]!.logs[partition].end }) == written.upperBound
+    var other = state.withLock { $0.topics[topic]!.logs[partition].batches[0] }
+    lose(topic, partition, from: written.lowerBound, knowsProducers: true)
+    state.withLock { state in
+      (other.base, other.end) = (written.lowerBound, written.lowerBound + 10)
+      other.bytes[15] = UInt8(state.topics[topic]!.epochs[partition])
+      state.topics[topic]!.logs[partition].batches.append(other)
+      state.topics[topic]!.logs[partition].end = other.end
+    }
   }
 
   private func consume(

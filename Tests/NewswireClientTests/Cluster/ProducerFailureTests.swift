@@ -107,6 +107,8 @@ struct ProducerFailureTests {
       cluster.state.withLock { $0.faults = [.loseAnswer] + Array(repeating: .refuse(.leaderNotAvailable), count: 999) }
       let sending = Task { try await producer.send(record("a")) }
       while try cluster.values("t", 0).count < 2 { try await Task.sleep(for: .milliseconds(5)) }
+      // A retry that is under way when the producer stops would report its own refusal.
+      cluster.lead("t", 0, by: nil)
       cluster.state.withLock { state in
         state.topics["gone"] = nil
         state.version += 1
@@ -127,6 +129,21 @@ struct ProducerFailureTests {
       #expect(outcomes.errors.withLock { $0[6]?.message.contains("were not sent") } == true)
       let values = try cluster.values("t", 0)
       #expect(!values.contains { $0.hasPrefix("5") })
+    }
+  }
+
+  @Test("a loss is noticed although an earlier request has been written again behind it")
+  func lossBehindRetry() async throws {
+    try await withProducer { cluster, producer, _ in
+      cluster.state.withLock { $0.faults = [.loseAnswerAndNext] }
+      // Each fills a request, and has a call of its own.
+      let large = record(String(repeating: " ", count: 600_000))
+      try await producer.enqueue(large)
+      while try cluster.values("t", 0).count < 2 { try await Task.sleep(for: .milliseconds(5)) }
+      try await producer.send(large)
+      try await producer.enqueue(record("later"))
+      let error = await #expect(throws: NewswireError.self) { try await producer.flush() }
+      #expect(error?.reason == .acknowledgedRecordsLost)
     }
   }
 

@@ -11,9 +11,10 @@ extension ProduceSender {
       return false
     }
     if error.reason == .messageTooLarge, let bytes = error.metadata["max_message_bytes"].flatMap({ Int($0) }) {
-      // The brokers count compressed bytes, the accumulator others.
+      // The accumulator counts uncompressed bytes. So has the broker, if all batches were small enough as they were sent.
       let uncompressed = request.run.batches.reduce(0) { $0 + $1.writer.sizeInBytes }
-      let ratio = max(1, Double(uncompressed) / Double(request.sizeInBytes))
+      let wasRepacked = request.batches.allSatisfy { $0.count <= bytes }
+      let ratio = wasRepacked ? 1 : max(1, Double(uncompressed) / Double(request.sizeInBytes))
       shared.limitBatches(of: request.partition.topic, to: Int(Double(min(max(bytes, 0), 1 << 30)) * ratio))
     }
     let sizes = parts.map(\.sizeInBytes)

@@ -10,6 +10,8 @@ struct AcknowledgedEnd: Hashable {
   let topicID: [UInt8]
   var offset: Int64
   var leaderEpoch: Int32
+  /// The number after that of the producer's latest acknowledged record. Answers can come in another order.
+  var endNumber: Int64
   /// The first offset that is known to have been written in that epoch.
   var epochStart: Int64?
   /// True once the sequence numbers have started over. A leader then accepts new records even if it lacks these.
@@ -52,13 +54,17 @@ extension ProduceSender {
     _ request: Request, _ number: ProduceWindow.Number, _ topicID: [UInt8], _ offset: Int64?,
     _ answer: NewswireV1.ProducedPartition?
   ) {
-    let slot = request.run.slot
+    let (slot, endNumber) = (request.run.slot, request.run.endNumber)
+    // If an earlier request has been written after a later one, that one is lost, and must still be asked for.
+    guard acknowledged[slot]?.endNumber ?? .min < endNumber else { return }
     guard let offset, let answer else {
       acknowledged[slot]?.isLast = false
+      acknowledged[slot]?.endNumber = endNumber
       return
     }
     var end = AcknowledgedEnd(
-      topicID: topicID, offset: offset + Int64(request.run.recordsCount), leaderEpoch: answer.leaderEpoch)
+      topicID: topicID, offset: offset + Int64(request.run.recordsCount), leaderEpoch: answer.leaderEpoch,
+      endNumber: endNumber)
     // For duplicates of deleted records, the answer's epoch is a guess.
     let epochStart = end.offset - Int64(recordsInLastEpoch(of: request, number))
     if epochStart >= answer.logStartOffset { end.epochStart = epochStart }
@@ -111,8 +117,8 @@ extension ProduceSender {
   /// Checks whether the log still contains the partition's acknowledged records.
   func clearDoubt(_ slot: Slot) {
     guard let doubt = doubts[slot], !doubt.isAsking else { return }
-    guard let end = acknowledged[slot] else { return found(slot, .kept(isFollowed: true)) }
     doubts[slot]?.isAsking = true
+    guard let end = acknowledged[slot] else { return found(slot, .kept(isFollowed: true)) }
     ask(slot, end) { $0.found(slot, $1) }
   }
 
@@ -192,8 +198,9 @@ extension ProduceSender {
       doubts[slot] = nil
       lost(LostRecords(topic: topic, partition: partition, firstOffset: nil, endOffset: end?.offset))
     case .kept(let isFollowed):
-      doubts[slot] = nil
+      // While the doubt lasts, those that are still to be given up get no new numbers.
       if isFollowed { giveUpUncertain(slot, doubt.error) }
+      doubts[slot] = nil
     }
     guard failure == nil else { return }
     renumber(slot)
