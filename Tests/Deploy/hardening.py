@@ -19,7 +19,8 @@ def numbers():
     """This machine's system call numbers, from the C library's headers."""
     source = f"#include <{HEADERS[platform.machine()]}>\n"
     text = subprocess.run(["gcc", "-E", "-dM", "-"], input=source, capture_output=True, text=True, check=True).stdout
-    return {name: int(number) for name, number in re.findall(r"#define __NR_(\w+) (\d+)", text)}
+    # Debian 12's libseccomp knows cachestat, but its headers do not.
+    return {"cachestat": 451} | {name: int(number) for name, number in re.findall(r"#define __NR_(\w+) (\d+)", text)}
 
 
 @cache
