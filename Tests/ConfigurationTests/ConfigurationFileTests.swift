@@ -92,7 +92,7 @@ extension Configuration {
     let configuration = try load(
       least + "rack: a\n",
       [
-        "NEWSWIRE_RACK": "b", "NEWSWIRE_TLS_RELOAD_INTERVAL": "2s", "NEWSWIRE_DATA_FOLDERS": "/x,/y",
+        "NEWSWIRE_RACK": "b", "NEWSWIRE_TLS_RELOAD_INTERVAL": "2s", "NEWSWIRE_DATA_FOLDERS": "/x, /y",
         "NEWSWIRE_COORDINATORS": "h:7,h:8", "NEWSWIRE_LISTENERS": "name=p,bind=h:1;name=q", "NEWSWIRE_NODE_ID": "",
         "UNRELATED": "1",
       ])

@@ -1,5 +1,6 @@
 internal import Configuration
 internal import Model
+internal import Node
 
 /// The settings of a broker, besides those of every node.
 enum BrokerKeys {
@@ -56,6 +57,9 @@ enum BrokerKeys {
   ]
 
   static func check(_ configuration: Configuration) throws(ConfigurationError) {
+    do throws(Refusal) { try Refusal.checkLength(of: configuration[NodeKeys.rack] ?? "", field: "the name") } catch {
+      throw configuration.complaint(about: NodeKeys.rack, error.message)
+    }
     let paths = configuration[folders]
     guard Set(paths).count < paths.count else { return }
     throw configuration.complaint(about: folders, "a folder is named twice")

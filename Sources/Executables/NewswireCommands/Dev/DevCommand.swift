@@ -57,7 +57,7 @@ enum DevCommand {
       StandardStreams.warn(
         "This cluster also has data on brokers that are not running: "
           + "\(missing.map { "broker-\($0)" }.joined(separator: ", ")). Partitions that only they hold cannot be read "
-          + "or written.")
+          + "or written. Writes with acks=all and consumer groups fail where too few replicas are left.")
     }
     let programs = try findPrograms(plan)
     let loop = try EventLoop(name: "supervisor")

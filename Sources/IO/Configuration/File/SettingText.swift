@@ -76,8 +76,9 @@ private func record(_ text: String) throws(ShapeError) -> [String: String] {
   return fields
 }
 
+/// Spaces may follow a separator. They would turn an absolute path into a relative one.
 private func parts(_ text: String, _ separator: Character) -> [String] {
-  text.split(separator: separator, omittingEmptySubsequences: false).map(String.init)
+  text.split(separator: separator, omittingEmptySubsequences: false).map { String($0.drop(while: \.isWhitespace)) }
 }
 
 private func namedValue(_ text: String) throws(ShapeError) -> NamedValue {

@@ -130,7 +130,7 @@ public enum NodeKeys {
     }
   }
 
-  /// The configured listeners. Throws if two have the same name, or an address is not numeric.
+  /// The configured listeners. Throws if two have the same name, or an address is of no use.
   static func listeners(
     _ configuration: Configuration, _ key: ConfigurationRecords
   ) throws(ConfigurationError) -> [ListenerSettings] {
@@ -139,6 +139,9 @@ public enum NodeKeys {
       let listenerName = record.value(name)
       guard !listeners.contains(where: { $0.name == listenerName }) else {
         throw configuration.complaint(about: key, "two listeners are named \"\(listenerName)\"")
+      }
+      guard record[advertised]?.port != 0 else {
+        throw configuration.complaint(about: key, "\"\(listenerName)\" advertises port 0, which nobody can connect to")
       }
       let address = try address(record.value(bind), of: key, in: configuration)
       listeners.append(ListenerSettings(name: listenerName, bind: address, advertised: record[advertised]))
