@@ -313,6 +313,18 @@ def test_a_stranger_to_the_group_is_told_to_join(cluster, topic, name, refused):
     assert (code, reason) == (grpc.StatusCode.NOT_FOUND, "UNKNOWN_MEMBER_ID")
 
 
+def test_each_of_many_partitions_has_its_own_lag_time(cluster, name):
+    count, hour, now = 30, 3_600_000, int(time.time() * 1000)
+    cluster.create_topic(name, count)
+    for n in range(count):
+        records = [types.Record(value=b"v", timestamp_ms=now - n * hour)] * (n % 3 + 1)
+        cluster.broker().Produce(broker.ProduceRequest(topic=name, partition=n, records=records), timeout=10)
+    reset = groups.ResetOffsetsRequest(group=name, topics=[types.TopicPartitions(topic=name)], earliest=True)
+    cluster.groups().ResetOffsets(reset, timeout=10)
+    offsets = describe(cluster, name, include_lag=True).offsets
+    assert [offset.lag_time.ToMilliseconds() // hour for offset in offsets] == list(range(count))
+
+
 def test_lag_is_told_in_records_and_offsets_can_be_reset(cluster, topic, name, refused):
     records = [types.Record(value=b"%d" % n) for n in range(10)]
     cluster.broker().Produce(broker.ProduceRequest(topic=topic, partition=0, records=records), timeout=10)

@@ -143,6 +143,7 @@ extension GroupCalls {
     let places = described.map(\.place)
     let latest = await ends.offsets(of: places, .latest, on: loop)
     let earliest = await ends.offsets(of: places, .earliest, on: loop)
+    var unread: [(place: TopicPartition, offset: Offset, lag: Int64)] = []
     for (index, entry) in described.enumerated() {
       guard case .success(.some(let end))? = latest[entry.place] else { continue }
       offsets[index].logEndOffset = end.rawValue
@@ -152,8 +153,12 @@ extension GroupCalls {
       guard let start else { continue }
       let lag = max(end - start, 0)
       offsets[index].lagRecords = lag
-      guard lag > 0, let written = await ends.timestamp(of: entry.place, at: start, on: loop), written.rawValue >= 0
-      else { continue }
+      if lag > 0 { unread.append((entry.place, start, lag)) }
+    }
+    // The largest lags come first, in case there is no time for all.
+    let times = await ends.timestamps(at: unread.sorted { $0.lag > $1.lag }.map { ($0.place, $0.offset) }, on: loop)
+    for (index, place) in places.enumerated() {
+      guard let written = times[place], written.rawValue >= 0 else { continue }
       let behind = max(wallClock().rawValue - written.rawValue, 0)
       offsets[index].lagTime = GoogleProtobuf.Duration(.milliseconds(behind))
     }

@@ -12,6 +12,8 @@ struct PartitionEnds: Sendable {
   private static let partitionsPerCallMax = 10_000
   private static let timeout = Duration.seconds(5)
   private static let retryAfter = Duration.milliseconds(100)
+  /// Each answer can have megabytes.
+  private static let readsAtOnce = 8
   let view: MetadataView
   let channels: NodeChannels
 
@@ -53,8 +55,26 @@ struct PartitionEnds: Sendable {
     return answers
   }
 
-  /// The timestamp of the record at `offset`; nil if it cannot be read.
-  func timestamp(of place: TopicPartition, at offset: Offset, on loop: EventLoop) async -> Timestamp? {
+  /// The timestamps of the records at these offsets, in their order, as far as they can be read within `timeout`.
+  func timestamps(
+    at offsets: [(place: TopicPartition, offset: Offset)], on loop: EventLoop
+  ) async -> [TopicPartition: Timestamp] {
+    let deadline = monotonicNow() + Self.timeout
+    return await withTaskGroup(of: (TopicPartition, Timestamp?).self) { group in
+      var found: [TopicPartition: Timestamp] = [:]
+      for (index, (place, offset)) in offsets.enumerated() {
+        if index >= Self.readsAtOnce, let (place, timestamp) = await group.next() { found[place] = timestamp }
+        guard monotonicNow() < deadline else { break }
+        group.addTask { (place, await self.timestamp(of: place, at: offset, until: deadline, on: loop)) }
+      }
+      for await (place, timestamp) in group { found[place] = timestamp }
+      return found
+    }
+  }
+
+  private func timestamp(
+    of place: TopicPartition, at offset: Offset, until deadline: Instant, on loop: EventLoop
+  ) async -> Timestamp? {
     guard let broker = view.image.partition(place)?.leader, let channel = channel(to: broker, on: loop) else {
       return nil
     }
@@ -62,7 +82,7 @@ struct PartitionEnds: Sendable {
       topicID: place.topic.bytes, partition: place.partition.rawValue, offset: offset.rawValue, maxBytes: 1)
     let response = try? await channel.unary(
       NewswireV1.Broker.fetch, API.FetchRequest(partitions: [partition], form: .structured),
-      options: CallOptions(timeout: Self.timeout))
+      options: CallOptions(timeout: timeLeft(until: deadline)))
     return response?.partitions.first?.records.first.map { Timestamp($0.timestampMs) }
   }
 
