@@ -254,6 +254,33 @@ def test_readers_are_not_misled_by_a_leader_that_does_not_know_its_end_yet(clust
           lambda: cluster.broker(2).DescribeLogs(request, timeout=20).logs[0].leader_epoch > epoch)
 
 
+@pytest.mark.parametrize("size", [10, 6000], ids=["sharing a batch", "alone"])
+def test_a_write_that_is_cancelled_while_its_leader_is_down_is_not_made_later(cluster, name, size):
+    cluster.create_topic(name, on=[1])
+    stub = cluster.broker(2)
+
+    def write(value):
+        record = types.Record(value=value.ljust(size))
+        return stub.Produce.future(broker.ProduceRequest(topic=name, partition=0, records=[record]), timeout=30)
+
+    write(b"first").result()
+    with hanging(cluster.pid("coordinator-1")):
+        os.kill(cluster.pid("broker-1"), signal.SIGKILL)
+        time.sleep(0.3)
+        # A broker that has stood still takes all calls at once.
+        with hanging(cluster.pid("broker-2")):
+            calls = [write(value) for value in [b"cancelled", b"awaited"] * 3]
+            time.sleep(0.1)
+        time.sleep(0.2)
+        assert all(call.cancel() for call in calls[::2])
+        time.sleep(0.2)
+    for call in calls[1::2]:
+        call.result()
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=name)], until_end=True)
+    values = [record.value.strip() for answer in stub.Consume(request, timeout=30) for record in answer.records]
+    assert values == [b"first"] + [b"awaited"] * 3
+
+
 def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated):
     leader = partition(cluster, replicated).leader_id
     stub = cluster.broker(next(number for number in BROKERS if number != leader))

@@ -38,18 +38,13 @@ final class CallTasks {
 
   /// Runs `body` as a task in its turn. Throws RESOURCE_EXHAUSTED if too many are waiting.
   func add(isCostly: Bool, _ body: @escaping @Sendable () async -> Void) throws(Refusal) -> Handle {
-    try Self.requireRoom(in: isCostly ? costly : starts)
+    guard (isCostly ? costly : starts).waitingCount < Self.waitingMax else {
+      throw Refusal(.resourceExhausted, "\(Self.waitingMax) calls of this connection are waiting; try again later")
+    }
     let handle = Handle()
     handle.body = body
     if isCostly { costly.add { done in self.start(handle, then: done) } } else { start(handle, then: nil) }
     return handle
-  }
-
-  /// Throws RESOURCE_EXHAUSTED if too many calls of a connection are waiting in `line`.
-  static func requireRoom(in line: Turns) throws(Refusal) {
-    guard line.waitingCount < waitingMax else {
-      throw Refusal(.resourceExhausted, "\(waitingMax) calls of this connection are waiting; try again later")
-    }
   }
 
   private func start(_ handle: Handle, then done: (() -> Void)?) {

@@ -72,19 +72,31 @@ final class SharedBatch {
   private func forward(_ batch: ByteSlice, _ header: RecordBatchHeader, from origin: SharedOrigin) {
     let write = PartitionWrite(
       partition: place.partition, batches: .one(batch), headers: .one(header), recordCount: records.count)
+    // Without acknowledgements, the callers never wait.
+    let abandoned = first.acks == .none ? nil : watchCallers()
     let forwarding = ProduceForwarding(
       calls: calls, context: origin.context, topic: first.topic, writes: [write], acks: first.acks,
-      leaderEpoch: nil, writerEpoch: nil, deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping)
-    lane.forwarder.begin(forwarding, from: origin) { self.forwarded($0[0]) }
+      leaderEpoch: nil, writerEpoch: nil, deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping,
+      abandoned: abandoned)
+    lane.forwarder.begin(forwarding, from: origin) { self.forwarded($0[0], wasAbandoned: abandoned?.isSet == true) }
+  }
+
+  /// A latch that is set once any of the calls has been cancelled.
+  private func watchCallers() -> Latch {
+    let latch = Latch(isSet: shares.contains { $0.call.isCancelled })
+    let onCancel: (CallEnd) -> Void = { _ in latch.set() }
+    for (call, _) in shares { call.onCancel = onCancel }
+    return latch
   }
 
   // MARK: Answering
 
-  private func forwarded(_ outcome: ProduceForwarding.Outcome) {
+  private func forwarded(_ outcome: ProduceForwarding.Outcome, wasAbandoned: Bool) {
     guard waitingNumber != nil else { return }
     switch outcome {
     case .success(let (whole, node)): acknowledge(whole, trailers: calls.trailers(for: node))
     case .failure(let refusal) where refusal.reason.isCausedByContent: separate(after: refusal)
+    case .failure(let refusal) where wasAbandoned && refusal.reason.comesBeforeAppending: separate(after: refusal)
     case .failure(let refusal): refuse(refusal)
     }
     finish()
@@ -115,11 +127,11 @@ final class SharedBatch {
   }
 
   /// Retries each call on its own, because nothing has been written, and their outcomes may differ: some may be
-  /// forwarded to a new leader, or fit under a limit that has just been lowered.
+  /// forwarded to a new leader, or fit under a limit that has just been lowered. Cancelled calls are left out.
   private func separate(after refusal: Refusal) {
     guard let records = records.all() else { return refuse(refusal) }
     let left = GoogleProtobuf.Duration(timeLeft(until: deadline))
-    for (call, share) in shares {
+    for (call, share) in shares where first.acks == .none || !call.isCancelled {
       let request = NewswireV1.ProduceRequest(
         topicID: first.topic.id, partition: place.partition.rawValue, acks: first.acks.wire, timeout: left,
         correlationID: share.correlationID, records: RecordList(Array(records[share.records])))

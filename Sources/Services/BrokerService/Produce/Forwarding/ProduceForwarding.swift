@@ -28,7 +28,7 @@ struct ProduceForwarding: Sendable {
   var doubt: Latch
   /// Set once this broker is stopping.
   let stopping: Latch
-  /// Set once nobody waits for the outcome.
+  /// Set once a caller no longer waits for the outcome. No further attempt is made then.
   var abandoned: Latch?
 
   var place: TopicPartition { topic.place(writes[0].partition) }
@@ -88,6 +88,7 @@ struct ProduceForwarding: Sendable {
         responsible: { () throws(Refusal) in try calls.responsible(for: place) }, mayRetry: mayRetry,
         local: appendHere
       ) { channel, options in
+        try checkIsAwaited()
         let response = try await channel.respond(NewswireV1.Broker.produce, request(), options: options)
         return try response.map { _ in try answer(in: response) }
       }
@@ -99,6 +100,12 @@ struct ProduceForwarding: Sendable {
       throw Refusal(
         .outcomeUnknown, "the records may or may not be in the log; the last attempt failed: \(refusal.message)")
     }
+  }
+
+  /// A caller that has given up may have sent its next write, which this one must not follow.
+  private func checkIsAwaited() throws(Refusal) {
+    guard abandoned?.isSet == true else { return }
+    throw Refusal(.leaderNotAvailable, "the call was given up while it waited for a leader")
   }
 
   /// What the leader has written, and its name.
@@ -119,7 +126,8 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
-    if abandoned?.isSet == true || stopping.isSet && !calls.isLedElsewhere(place) { return false }
+    if abandoned?.isSet == true, refusal?.reason.comesBeforeAppending == true { return false }
+    if stopping.isSet, !calls.isLedElsewhere(place) { return false }
     // The leader throttles its own clients, but refuses a forwarding broker. A retry that timed out would turn the
     // refusal into an unknown outcome.
     if refusal?.reason == .resourceExhausted { return deadline - monotonicNow() > .seconds(1) && !stopping.isSet }
@@ -141,6 +149,7 @@ struct ProduceForwarding: Sendable {
   ]
 
   private func appendHere() async throws -> (NewswireV1.ProducedPartition, String) {
+    try checkIsAwaited()
     let batches = BatchesToAppend(
       batches: SmallArray(writes.flatMap(\.batches)), headers: SmallArray(writes.flatMap(\.headers)), acks: acks,
       leaderEpoch: leaderEpoch.map { LeaderEpoch($0) }, writerEpoch: writerEpoch)
