@@ -33,7 +33,7 @@ enum VerifyCommand {
       }
       var reports: [ReplicaReport] = []
       var unreachable: Findings = [:]
-      for partition in chosen { reports.append(await verify(partition, of: name, client, &unreachable)) }
+      for partition in chosen { reports.append(await verifyAcrossMoves(partition, of: name, client, &unreachable)) }
       let answering = Set(reports.flatMap(\.logs.keys)).subtracting(unreachable.keys)
       let afterwards = await ReplicaSurvey(of: [name], on: answering, client).logs
       for index in reports.indices {
@@ -46,6 +46,18 @@ enum VerifyCommand {
           "the replicas of \(name) are not all known to be equal: see partition \(bad.joined(separator: ", "))")
       }
     })
+
+  /// Verifies the partition again if a move has changed its replicas since it was described.
+  private static func verifyAcrossMoves(
+    _ partition: PartitionDescription, of topic: String, _ client: NewswireClient, _ unreachable: inout Findings
+  ) async -> ReplicaReport {
+    let report = await verify(partition, of: topic, client, &unreachable)
+    guard !report.isEqual, let topics = try? await client.admin.describeTopics([topic]),
+      let now = topics.flatMap(\.partitions).first(where: { $0.partition == partition.partition }),
+      now.replicas != partition.replicas
+    else { return report }
+    return await verify(now, of: topic, client, &unreachable)
+  }
 
   /// Compares the replicas, and repeats that if the place of a fault has been compacted or deleted meanwhile. Brokers
   /// that are `unreachable` are not waited for again.
