@@ -96,6 +96,18 @@ struct HeldHeartbeatTests {
     #expect(try harness.group().members.count == 1)
   }
 
+  @Test("an answer that waits for a write is dropped with its call")
+  func cancelledWhileParked() throws {
+    var harness = try Harness()
+    let member = try settled(&harness)
+    harness.writesAtOnce = false
+    let left = harness.send(.heartbeat(try member.heartbeat(.leave)))
+    let described = harness.send(.describeGroup(try GroupID("g")))
+    harness.handle(.requestCancelled(left))
+    harness.write()
+    #expect(harness.answers[left] == nil && harness.answers[described] != nil)
+  }
+
   @Test("a member that does not own what it was told is not held for long")
   func unsettled() throws {
     var harness = try Harness()

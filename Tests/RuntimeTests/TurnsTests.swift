@@ -20,6 +20,27 @@ struct TurnsTests {
     #expect(begun == [0, 1, 2, 3])
   }
 
+  @Test("jobs that are no longer wanted do not pile up behind a slow one, and the others keep their order")
+  func unwanted() {
+    let turns = Turns(atOnce: 1)
+    var (end, begun, dropped, latest): ((() -> Void)?, [Int], [Int], Int) = (nil, [], [], 0)
+    turns.add { end = $0 }
+    for number in 0..<10_000 {
+      latest = number
+      turns.add(if: { number.isMultiple(of: 100) || number == latest }) { done in
+        begun.append(number)
+        done()
+      } otherwise: {
+        dropped.append(number)
+      }
+    }
+    #expect(turns.waitingCount <= 202 && begun.isEmpty)
+    latest = 0
+    end?()
+    #expect(begun == Array(stride(from: 0, to: 10_000, by: 100)))
+    #expect((begun + dropped).sorted() == Array(0..<10_000))
+  }
+
   @Test("a job that has ended holds no memory while others still wait")
   func release() {
     final class Request {}

@@ -150,7 +150,7 @@ struct ActiveShard: Sendable {
   }
 
   mutating func cancel(_ token: RequestToken) {
-    guard let key = held.removeValue(forKey: token) else { return }
+    guard let key = held.removeValue(forKey: token) else { return outbox.withdraw(token) }
     sessions[key]?.isHeld = false
     deadlines.clear(.hold(key))
   }

@@ -36,6 +36,11 @@ struct Outbox: Sendable {
     parked[index].answer = answer
   }
 
+  /// Drops the reply to `token`, if it has not been sent yet.
+  mutating func withdraw(_ token: RequestToken) {
+    if let index = parked.lastIndex(where: { $0.token == token }) { parked.remove(at: index) }
+  }
+
   /// Records that all writes up to `id` are complete.
   mutating func written(upTo id: WriteID) { written = max(written, id) }
 

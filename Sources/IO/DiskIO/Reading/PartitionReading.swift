@@ -382,12 +382,13 @@ extension PartitionLog {
     unless givenUp: Latch?, _ search: @escaping (_ finish: @escaping (Result<Answer, LogFailure>) -> Void) -> Void,
     completion: @escaping (Result<Answer, LogFailure>) -> Void
   ) {
-    threads.gathering.value.searches.add { [self] done in
-      func finish(_ result: Result<Answer, LogFailure>) {
+    threads.gathering.value.searches.add(if: { [self] in !isClosing && givenUp?.isSet != true }) { done in
+      search { result in
         done()
         completion(result)
       }
-      if isClosing || givenUp?.isSet == true { finish(.failure(.closed)) } else { search(finish) }
+    } otherwise: {
+      completion(.failure(.closed))
     }
   }
 

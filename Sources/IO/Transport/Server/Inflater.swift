@@ -40,16 +40,13 @@ final class Inflater {
     }
   }
 
-  /// Decompresses a message on another thread, after the earlier ones in its connection's `line`. Throws
-  /// RESOURCE_EXHAUSTED if too many are waiting there.
+  /// Decompresses a message on another thread, after the earlier ones in its connection's `line`.
   func add(
     _ message: ByteSlice, bytesMax: Int, to line: Turns, completion: @escaping (Result<ByteSlice, Status>) -> Void
-  ) throws(Refusal) -> Job {
-    try CallTasks.requireRoom(in: line)
+  ) -> Job {
     let job = Job(message, completion)
     waitingBytes += message.count
-    line.add { [self] leaveLine in
-      guard job.isWaiting else { return leaveLine() }
+    line.add(if: { job.isWaiting }) { [self] leaveLine in
       turns.add { [self] endTurn in
         run(job, bytesMax: bytesMax) {
           endTurn()

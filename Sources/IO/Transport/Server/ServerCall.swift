@@ -317,16 +317,12 @@ extension ServerCall: HTTP2StreamHandler {
     }
     if let plain = try Inflater.quickly(message, bytesMax: stream.messageBytesMax) { return takeInflated(plain) }
     let inflater = connection.server.inflater
-    do throws(Refusal) {
-      let job = try inflater.add(message, bytesMax: stream.messageBytesMax, to: connection.inflations) { [self] in
-        decompressed($0)
-      }
-      inflation = job
-      stream.hold()
-      inflater.slowDown(context, for: job)
-    } catch {
-      throw Status(error, node: connection.facts.node)
+    stream.hold()
+    let job = inflater.add(message, bytesMax: stream.messageBytesMax, to: connection.inflations) { [self] in
+      decompressed($0)
     }
+    inflation = job
+    inflater.slowDown(context, for: job)
   }
 
   /// A request can be held for as long as its caller likes, so what it has grown to counts towards the budget.

@@ -14,6 +14,9 @@ final class ProducerIDs: Sendable {
   }
 
   private static let timeout = Duration.seconds(10)
+  /// Callers that have given up go on waiting for the coordinator, so their connections do not limit their number.
+  private static let waitingMax = 4096
+  private let waitingCount = Atomic(0)
   private let coordinators: Channel
   private let broker: BrokerID
   private let state = Mutex(State())
@@ -36,6 +39,10 @@ final class ProducerIDs: Sendable {
       if let id { return ProducerID(id) }
       guard let epoch else {
         throw Refusal(.coordinatorNotAvailable, "this broker is not registered yet")
+      }
+      defer { waitingCount.subtract(1, ordering: .relaxed) }
+      guard waitingCount.add(1, ordering: .relaxed).oldValue < Self.waitingMax else {
+        throw Refusal(.coordinatorNotAvailable, "\(Self.waitingMax) calls are waiting for producer ids")
       }
       try await sharedTaking(epoch)?.value
     }

@@ -277,8 +277,7 @@ final class PartitionReader {
       )
       if let parts = parts.present { return take(parts, bytesMax, completion) }
     }
-    partition.readAhead.decodings.add { [self] done in
-      guard !isCancelled else { return done() }
+    partition.readAhead.decodings.add(if: { [self] in !isCancelled }) { [self] done in
       let empty = emptyParts(for: read, bytesMax)
       runOffLoop(partition.loop) {
         PartsRead.take(from: read, into: empty, .readAhead)

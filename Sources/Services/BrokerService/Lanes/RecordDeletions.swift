@@ -19,11 +19,7 @@ final class RecordDeletions {
     of partition: LocalPartition, before offset: Offset?, unless givenUp: Latch,
     completion: @escaping (Result<Offset, Refusal>) -> Void
   ) {
-    turns.add { done in
-      guard !givenUp.isSet else {
-        done()
-        return completion(.failure(Refusal(.deadlineExceeded, "the call was given up before its turn")))
-      }
+    turns.add(if: { !givenUp.isSet }) { done in
       var endTurn = Optional(done)
       let loop = partition.lane.loop
       let end = loop.now + Self.patience
@@ -37,6 +33,8 @@ final class RecordDeletions {
         endTurn.take()?()
         completion(result)
       }
+    } otherwise: {
+      completion(.failure(Refusal(.deadlineExceeded, "the call was given up before its turn")))
     }
   }
 }

@@ -80,20 +80,20 @@ final class HeavyPlans {
     repacksTo codec: CompressionCodec?, isWanted: @escaping () -> Bool, _ work: @escaping @Sendable () -> Plan,
     completion: @escaping (Plan) -> Void
   ) {
-    (codec == .gzip ? slowTurns : turns).add { [self] done in
+    (codec == .gzip ? slowTurns : turns).add(if: isWanted) { [self] done in
       func finish(_ plan: Plan) {
         // A caller that has given up may have sent its next write, which this one must not follow.
         completion(isWanted() ? plan : .failure(Self.givenUp))
         done()
       }
-      if !isWanted() {
-        finish(.failure(Self.givenUp))
-      } else if codec != nil, grownBytes > Self.grownBytesMax {
+      if codec != nil, grownBytes > Self.grownBytesMax {
         let reason = "\(grownBytes) bytes of decompressed records are waiting to be written"
         finish(.failure(Refusal(.resourceExhausted, reason)))
       } else {
         runOffLoop(loop, work, completion: finish)
       }
+    } otherwise: {
+      completion(.failure(Self.givenUp))
     }
   }
 }
