@@ -33,7 +33,8 @@ enum VerifyCommand {
       }
       var reports: [ReplicaReport] = []
       var unreachable: Findings = [:]
-      for partition in chosen { reports.append(await verifyAcrossMoves(partition, of: name, client, &unreachable)) }
+      for partition in chosen { reports.append(await verify(partition, of: name, client, &unreachable)) }
+      await verifyMoved(among: &reports, of: name, client, &unreachable)
       let answering = Set(reports.flatMap(\.logs.keys)).subtracting(unreachable.keys)
       let afterwards = await ReplicaSurvey(of: [name], on: answering, client).logs
       for index in reports.indices {
@@ -47,16 +48,16 @@ enum VerifyCommand {
       }
     })
 
-  /// Verifies the partition again if a move has changed its replicas since it was described.
-  private static func verifyAcrossMoves(
-    _ partition: PartitionDescription, of topic: String, _ client: NewswireClient, _ unreachable: inout Findings
-  ) async -> ReplicaReport {
-    let report = await verify(partition, of: topic, client, &unreachable)
-    guard !report.isEqual, let topics = try? await client.admin.describeTopics([topic]),
-      let now = topics.flatMap(\.partitions).first(where: { $0.partition == partition.partition }),
-      now.replicas != partition.replicas
-    else { return report }
-    return await verify(now, of: topic, client, &unreachable)
+  /// Verifies those of the failed partitions again whose replicas a move has changed since they were described.
+  private static func verifyMoved(
+    among reports: inout [ReplicaReport], of topic: String, _ client: NewswireClient, _ unreachable: inout Findings
+  ) async {
+    guard !reports.allSatisfy(\.isEqual), let topics = try? await client.admin.describeTopics([topic]) else { return }
+    let present = Dictionary(topics.flatMap(\.partitions).map { ($0.partition, $0) }) { first, _ in first }
+    for (index, report) in reports.enumerated() where !report.isEqual {
+      guard let now = present[report.partition.partition], now.replicas != report.partition.replicas else { continue }
+      reports[index] = await verify(now, of: topic, client, &unreachable)
+    }
   }
 
   /// Compares the replicas, and repeats that if the place of a fault has been compacted or deleted meanwhile. Brokers
