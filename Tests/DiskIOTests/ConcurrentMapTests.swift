@@ -15,7 +15,7 @@ struct ConcurrentMapTests {
   @Test("no element waits for another one")
   func allAtOnce() {
     let begun = Atomic(0)
-    let met = Array(0..<4).concurrentMap { _ in
+    let met = Array(0..<4).concurrentMap(threadsCount: 4) { _ in
       begun.add(1, ordering: .relaxed)
       for _ in 0..<30_000 where begun.load(ordering: .relaxed) < 4 { usleep(1000) }
       return begun.load(ordering: .relaxed)

@@ -1,12 +1,12 @@
 internal import Synchronization
 
 extension Array where Element: Sendable {
-  /// Transforms each element on a thread of its own, for work that waits for different disks. Blocks until all are done.
-  public func concurrentMap<T: Sendable>(_ transform: @escaping @Sendable (Element) -> T) -> [T] {
-    concurrentMap(threadsCount: count, scratch: {}) { element, _ in transform(element) }
+  /// Transforms the elements on up to `threadsCount` threads, for work that waits for disks. Blocks until all are done.
+  public func concurrentMap<T: Sendable>(threadsCount: Int, _ transform: @escaping @Sendable (Element) -> T) -> [T] {
+    concurrentMap(threadsCount: threadsCount, scratch: {}) { element, _ in transform(element) }
   }
 
-  /// Transforms the elements on up to `threadsCount` threads, each with its own `scratch`. Keeps their order.
+  /// The same, with a `scratch` for each thread.
   func concurrentMap<Scratch, T: Sendable>(
     threadsCount: Int, scratch: @escaping @Sendable () -> Scratch,
     _ transform: @escaping @Sendable (Element, Scratch) -> T

@@ -11,7 +11,7 @@ extension ProduceSender {
       return false
     }
     if error.reason == .messageTooLarge, let bytes = error.metadata["max_message_bytes"].flatMap({ Int($0) }) {
-      // The accumulator counts uncompressed bytes. So has the broker, if all batches were small enough as they were sent.
+      // The accumulator counts uncompressed bytes. If no batch was too large as sent, the broker has unpacked them.
       let uncompressed = request.run.batches.reduce(0) { $0 + $1.writer.sizeInBytes }
       let wasRepacked = request.batches.allSatisfy { $0.count <= bytes }
       let ratio = wasRepacked ? 1 : max(1, Double(uncompressed) / Double(request.sizeInBytes))

@@ -38,7 +38,7 @@ struct Outbox: Sendable {
 
   /// Drops the reply to `token`, if it has not been sent yet.
   mutating func withdraw(_ token: RequestToken) {
-    if let index = parked.lastIndex(where: { $0.token == token }) { parked.remove(at: index) }
+    if let index = parked.firstIndex(where: { $0.token == token }) { parked.remove(at: index) }
   }
 
   /// Records that all writes up to `id` are complete.

@@ -10,6 +10,9 @@ internal import SegmentedLog
 
 /// The broker's disk folders. All methods block, so call them off the event loops.
 struct BrokerFolders: Sendable {
+  /// Replaying a folder's journals takes up to 64 MiB.
+  private static let recoveriesAtOnce = 4
+
   let all: [LogFolder]
   /// Folders that could not be opened, with the reason. The next start tries them again.
   let leftOut: [(path: String, failure: LogFailure)]
@@ -19,7 +22,9 @@ struct BrokerFolders: Sendable {
   /// Opens or creates the folders at `paths`. Throws if one is in use, damaged or belongs to another cluster. A folder
   /// is left out if its disk has failed or is too full to replay its journals, provided that another one can be opened.
   init(paths: [String], logger: Logger) throws {
-    let outcomes = paths.concurrentMap { path in
+    // A new folder may lie within another new one.
+    let areAllThere = paths.allSatisfy { access($0, F_OK) == 0 }
+    let outcomes = paths.concurrentMap(threadsCount: areAllThere ? Self.recoveriesAtOnce : 1) { path in
       var random = SystemRandom()
       return Result { () throws(LogFailure) in
         try LogFolder(path: path, random: &random, folderCount: paths.count, decompressor: decompressRecords)
@@ -93,10 +98,10 @@ struct BrokerFolders: Sendable {
 
   subscript(id: UUID128) -> LogFolder? { all.first { $0.id == id } }
 
-  /// Opens all replicas, in all folders at once.
+  /// Opens all replicas, in several folders at once.
   func openAll(now: Timestamp, logger: Logger) throws -> [FoundReplica<OpenedLog>] {
     let listed = try all.map { folder in (folder, try folder.partitions()) }
-    let found = listed.concurrentMap { folder, places in
+    let found = listed.concurrentMap(threadsCount: Self.recoveriesAtOnce) { folder, places in
       zip(places, folder.open(places.map { ($0, LogConfiguration()) }, now: now)).map { place, outcome in
         report(place, folder, outcome, logger)
         return FoundReplica(place: place, folder: folder.id, outcome: outcome)

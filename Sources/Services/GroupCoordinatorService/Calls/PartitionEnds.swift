@@ -55,7 +55,7 @@ struct PartitionEnds: Sendable {
     return answers
   }
 
-  /// The timestamps of the records at these offsets, in their order, as far as they can be read within `timeout`.
+  /// The timestamps of the records at these offsets. Reads them in order, and leaves out what takes beyond `timeout`.
   func timestamps(
     at offsets: [(place: TopicPartition, offset: Offset)], on loop: EventLoop
   ) async -> [TopicPartition: Timestamp] {
