@@ -12,6 +12,7 @@ import pytest
 from Harness import stubs
 from Harness.admin import active, partition
 from Harness.cluster import Cluster, hanging, until
+from Harness.http2 import HEADERS_OF_CALL, Peer, frame, prefix
 from Harness.records import Numbered
 from Harness.stubs import broker, metadata, types
 
@@ -276,9 +277,31 @@ def test_a_write_that_is_cancelled_while_its_leader_is_down_is_not_made_later(cl
         time.sleep(0.2)
     for call in calls[1::2]:
         call.result()
-    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=name)], until_end=True)
-    values = [record.value.strip() for answer in stub.Consume(request, timeout=30) for record in answer.records]
-    assert values == [b"first"] + [b"awaited"] * 3
+    assert stripped_values(stub, name) == [b"first"] + [b"awaited"] * 3
+
+
+@pytest.mark.parametrize("size", [10, 6000], ids=["sharing a batch", "alone"])
+def test_a_write_that_arrives_with_its_cancellation_is_not_forwarded(cluster, name, size):
+    cluster.create_topic(name, on=[2])
+
+    def request(value):
+        return broker.ProduceRequest(topic=name, partition=0, records=[types.Record(value=value.ljust(size))])
+
+    def call(stream, value):
+        message = request(value).SerializeToString()
+        return frame(1, 4, stream, HEADERS_OF_CALL) + frame(0, 1, stream, prefix(len(message)) + message)
+
+    cluster.broker().Produce(request(b"first"), timeout=30)
+    with Peer(cluster) as peer:
+        peer.begin()
+        peer.send(call(1, b"cancelled") + frame(3, 0, 1, (8).to_bytes(4, "big")) + call(3, b"awaited"))
+        peer.await_headers(1)
+    assert stripped_values(cluster.broker(), name) == [b"first", b"awaited"]
+
+
+def stripped_values(stub, topic):
+    request = broker.ConsumeRequest(partitions=[broker.ConsumePartition(topic=topic)], until_end=True)
+    return [record.value.strip() for answer in stub.Consume(request, timeout=30) for record in answer.records]
 
 
 def test_a_paused_leader_holds_nobody_once_another_one_leads(cluster, replicated):

@@ -372,7 +372,10 @@ final class ProduceOperation {
     }
     guard let window, !window.isClear else { return dispatch(topic) }
     let places = writes.filter { staysHere($0.partition, topic) }.map { topic.place($0.partition) }
-    window.whenFree(for: places) { [self] in dispatch(topic) }
+    window.whenFree(for: places) { [self] in
+      // A caller that has given up may have sent its next write, which this one must not follow.
+      if isAwaited || isAnswered || acks == .none { dispatch(topic) } else { finish(.failure(HeavyPlans.givenUp)) }
+    }
   }
 
   private func dispatch(_ topic: ResolvedTopic) {

@@ -65,7 +65,10 @@ final class ForwardCall: ClientStreamHandler {
 
   /// Makes the call. Each write is then either completed or retried, once.
   func send() {
-    guard let address = lane.image.address(of: leader), monotonicNow() < origin.deadline else {
+    // A broker that has stood still finds calls together with their cancellations.
+    retry(writes.indices.filter { writes[$0]?.forwarding.isAbandoned == true }, after: nil)
+    writes.removeAll { $0 == nil }
+    guard !writes.isEmpty, let address = lane.image.address(of: leader), monotonicNow() < origin.deadline else {
       return retry(writes.indices, after: nil)
     }
     let options = CallRouting.options(origin.context, until: origin.deadline)

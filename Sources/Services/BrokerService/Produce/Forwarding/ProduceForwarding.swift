@@ -33,6 +33,7 @@ struct ProduceForwarding: Sendable {
 
   var place: TopicPartition { topic.place(writes[0].partition) }
   var isNumbered: Bool { writes[0].isNumbered }
+  var isAbandoned: Bool { abandoned?.isSet == true }
   var sizeInBytes: Int { writes.reduce(0) { $0 + $1.sizeInBytes } }
 
   /// How long a broker that no longer leads may take to answer.
@@ -104,7 +105,7 @@ struct ProduceForwarding: Sendable {
 
   /// A caller that has given up may have sent its next write, which this one must not follow.
   private func checkIsAwaited() throws(Refusal) {
-    guard abandoned?.isSet == true else { return }
+    guard isAbandoned else { return }
     throw Refusal(.leaderNotAvailable, "the call was given up while it waited for a leader")
   }
 
@@ -126,7 +127,7 @@ struct ProduceForwarding: Sendable {
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
       ?? (error as? Status)?.isUnprocessed ?? false
     if !didNotArrive { doubt.set() }
-    if abandoned?.isSet == true, refusal?.reason.comesBeforeAppending == true { return false }
+    if isAbandoned, refusal?.reason.comesBeforeAppending == true { return false }
     if stopping.isSet, !calls.isLedElsewhere(place) { return false }
     // The leader throttles its own clients, but refuses a forwarding broker. A retry that timed out would turn the
     // refusal into an unknown outcome.
