@@ -11,6 +11,8 @@ enum VerifyCommand {
   private static let patience = Duration.seconds(10)
 
   private static let attemptsMax = 10
+  /// Small partitions mostly wait for round trips. More would make large ones compete for their disks.
+  private static let partitionsAtOnce = 4
 
   static let command = Command(
     "verify",
@@ -31,9 +33,7 @@ enum VerifyCommand {
       guard !chosen.isEmpty else {
         throw CommandError("topic \(name) has only partitions 0 to \(described.count - 1)")
       }
-      var reports: [ReplicaReport] = []
-      var unreachable: Findings = [:]
-      for partition in chosen { reports.append(await verify(partition, of: name, client, &unreachable)) }
+      var (reports, unreachable) = await verifyAll(chosen, of: name, client)
       await verifyMoved(among: &reports, of: name, client, &unreachable)
       let answering = Set(reports.flatMap(\.logs.keys)).subtracting(unreachable.keys)
       let afterwards = await ReplicaSurvey(of: [name], on: answering, client).logs
@@ -47,6 +47,29 @@ enum VerifyCommand {
           "the replicas of \(name) are not all known to be equal: see partition \(bad.joined(separator: ", "))")
       }
     })
+
+  /// Verifies a few partitions at a time. Returns their reports in order, and the brokers that have not answered.
+  private static func verifyAll(
+    _ partitions: [PartitionDescription], of topic: String, _ client: NewswireClient
+  ) async -> (reports: [ReplicaReport], unreachable: Findings) {
+    await withTaskGroup(of: (ReplicaReport, Findings).self) { group in
+      var (reports, unreachable): ([ReplicaReport], Findings) = ([], [:])
+      func takeNext() async {
+        guard let (report, found) = await group.next() else { return }
+        reports.append(report)
+        unreachable.merge(found) { first, _ in first }
+      }
+      for (index, partition) in partitions.enumerated() {
+        if index >= partitionsAtOnce { await takeNext() }
+        group.addTask { [known = unreachable] in
+          var found = known
+          return (await verify(partition, of: topic, client, &found), found)
+        }
+      }
+      while !group.isEmpty { await takeNext() }
+      return (reports.sorted { $0.partition.partition < $1.partition.partition }, unreachable)
+    }
+  }
 
   /// Verifies those of the failed partitions again whose replicas a move has changed since they were described.
   private static func verifyMoved(
