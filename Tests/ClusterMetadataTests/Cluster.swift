@@ -174,7 +174,9 @@ struct Cluster {
   }
 
   /// The states of the topic's partitions.
-  func partitions(_ name: String) throws -> [PartitionState] { try #require(image.topic(named: name)).partitions }
+  func partitions(_ name: String) throws -> [PartitionState] {
+    Array(try #require(image.topic(named: name)).partitions)
+  }
 
   func place(_ name: String, _ partition: Int32) throws -> TopicPartition {
     TopicPartition(topic: try #require(image.topic(named: name)).id, partition: PartitionIndex(partition))

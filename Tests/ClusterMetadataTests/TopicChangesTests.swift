@@ -48,6 +48,23 @@ struct TopicChangesTests {
     #expect(changes.lostPartitions.sorted() == [place(150, 0), place(150, 1), place(200, 0), place(200, 1)])
   }
 
+  @Test("of a wide topic, exactly the partitions that differ or are new count as changed")
+  func changedPartitions() throws {
+    var image = MetadataImage()
+    try create(1, as: "wide", in: &image)
+    for index in Int32(2)..<383 { image.apply(.partitionCreated(place(1, index), state), at: .zero) }
+    let before = try #require(image.topic(id(1)))
+    let led = PartitionState(replicas: [], isr: [], leader: BrokerID(1), leaderEpoch: .zero, epoch: .zero)
+    for index: Int32 in [127, 0, 128] { image.apply(.partitionChanged(place(1, index), led), at: .zero) }
+    image.apply(.partitionChanged(place(1, 300), state), at: .zero)
+    for index: Int32 in [383, 384] { image.apply(.partitionCreated(place(1, index), state), at: .zero) }
+    let after = try #require(image.topic(id(1)))
+    #expect(after.changedPartitions(since: before).map(\.place) == [0, 127, 128, 383, 384].map { place(1, $0) })
+    #expect(before.changedPartitions(since: after).map(\.place) == [0, 127, 128].map { place(1, $0) })
+    #expect(after.partitions.count == 385 && after.partitions.count { $0 == led } == 3)
+    #expect(before.partitions.allSatisfy { $0 == state })
+  }
+
   @Test("a backup lacks the partitions that were added since")
   func restored() throws {
     let backup = try crowded()

@@ -16,23 +16,6 @@ struct TopicTests {
     #expect(try cluster.partitions("wide").allSatisfy { $0.replicas.allSatisfy { $0.folder != nil } })
   }
 
-  @Test("the list of partitions grows in its place: thousands are not copied for each new one")
-  func growth() throws {
-    var image = MetadataImage()
-    let id = TopicID(high: 1, low: 1)
-    let state = PartitionState(replicas: [], isr: [], leader: nil, leaderEpoch: .zero, epoch: .zero)
-    image.apply(.topicCreated(id, try TopicName("wide"), overrides: [:]), at: .zero)
-    var moves = 0
-    var last: UnsafePointer<PartitionState>?
-    for index in Int32(0)..<2000 {
-      image.apply(.partitionCreated(TopicPartition(topic: id, partition: PartitionIndex(index)), state), at: .zero)
-      let place = image.topic(id)?.partitions.withUnsafeBufferPointer(\.baseAddress)
-      if place != last { moves += 1 }
-      last = place
-    }
-    #expect(image.topic(id)?.partitions.count == 2000 && moves < 20)
-  }
-
   @Test("without word, there are as many replicas as brokers and the policy allow")
   func defaultReplicationFactor() throws {
     var two = try Cluster(brokers: 2)

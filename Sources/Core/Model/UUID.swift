@@ -47,7 +47,7 @@ public struct UUID128: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   /// The 16 bytes, big-endian.
   public var bytes: [UInt8] {
-    [high, low].flatMap { word in (0..<8).map { UInt8(truncatingIfNeeded: word >> (56 - 8 * $0)) } }
+    (0..<16).map { UInt8(truncatingIfNeeded: ($0 < 8 ? high : low) >> (56 - 8 * ($0 % 8))) }
   }
 
   /// The standard lowercase form, `8-4-4-4-12`.

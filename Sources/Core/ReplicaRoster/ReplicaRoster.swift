@@ -73,7 +73,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     for topic in affected ?? image.topics(limit: .max) {
       let old = before?.topic(topic.id)
       let hasSameSettings = old?.configuration == topic.configuration
-      for (place, state) in image.partitions(of: topic) {
+      let changed = hasSameSettings && hasSameBrokers ? old.map(topic.changedPartitions) : nil
+      for (place, state) in changed ?? image.partitions(of: topic) {
         let hasSameCandidates =
           hasSameBrokers || before?.candidates(in: state, for: id) == image.candidates(in: state, for: id)
         guard !hasSameSettings || !hasSameCandidates || old?[place.partition] != state else { continue }

@@ -149,7 +149,8 @@ extension TopicPartition {
 
   /// Appends the topic (16 bytes) and the partition (i32, big-endian).
   public func append(to body: inout [UInt8]) {
-    body += topic.bytes
+    body.appendBigEndian(topic.high)
+    body.appendBigEndian(topic.low)
     body.appendBigEndian(partition.rawValue)
   }
 }

@@ -218,7 +218,7 @@ extension Draft {
         metadata: ["replication_factor_max": "\(policy.replicationFactorMax)", "broker_count": "\(usable.count)"],
         field: "replication_factor")
     }
-    var placement = placement(beside: topic.partitions)
+    var placement = placement(beside: Array(topic.partitions))
     var moved: [(TopicPartition, PartitionState)] = []
     for (index, state) in topic.partitions.enumerated() {
       let place = TopicPartition(topic: topic.id, partition: PartitionIndex(Int32(index)))
@@ -251,7 +251,7 @@ extension Draft {
     for (place, state) in partitions {
       var current =
         if let placement, placement.topic == place.topic { placement.1 } else {
-          self.placement(beside: image.topic(place.topic)?.partitions ?? [])
+          self.placement(beside: image.topic(place.topic).map { Array($0.partitions) } ?? [])
         }
       let target = choose(place, state, &current)
       placement = (place.topic, current)

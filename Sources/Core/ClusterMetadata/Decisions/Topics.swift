@@ -220,6 +220,6 @@ extension Draft {
       PlacementSpec(
         topic: topic.name, partitionCount: count - present,
         replicationFactor: change.replicationFactor ?? topic.partitions.map(\.targetOrReplicas.count).max(),
-        assignments: change.assignments, present: topic.partitions))
+        assignments: change.assignments, present: Array(topic.partitions)))
   }
 }

@@ -53,7 +53,7 @@ extension MetadataImage {
 
   private mutating func createTopic(_ id: TopicID, _ name: TopicName, _ overrides: [String: String]) {
     topicsByID[id] = Topic(
-      id: id, name: name, overrides: overrides, configuration: TopicConfiguration(accepted: overrides), partitions: [])
+      id: id, name: name, overrides: overrides, configuration: TopicConfiguration(accepted: overrides))
     topicIDs[name] = id
     topicNames.insert(name, at: topicNames.partitioningIndex { $0 > name })
   }

@@ -95,9 +95,7 @@ extension MetadataImage {
 
   /// The partitions of `topic`, ordered by index.
   public func partitions(of topic: Topic) -> [(place: TopicPartition, state: PartitionState)] {
-    topic.partitions.enumerated().map { index, state in
-      (TopicPartition(topic: topic.id, partition: PartitionIndex(Int32(index))), state)
-    }
+    topic.partitions.indices.map(topic.partition)
   }
 
   /// All partitions that satisfy `condition`, ordered by topic name and index.
@@ -106,7 +104,7 @@ extension MetadataImage {
   ) -> [(place: TopicPartition, state: PartitionState)] {
     topicNames.flatMap { name -> [(place: TopicPartition, state: PartitionState)] in
       guard let topic = topic(named: name) else { return [] }
-      return partitions(of: topic).filter { condition($0.state) }
+      return topic.partitions.indices.filter { condition(topic.partitions[$0]) }.map(topic.partition)
     }
   }
 

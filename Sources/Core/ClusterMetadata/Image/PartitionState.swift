@@ -139,12 +139,21 @@ public struct Topic: Hashable, Sendable {
   /// The full configuration, with defaults.
   public internal(set) var configuration: TopicConfiguration
   /// Its partitions, ordered by index.
-  public internal(set) var partitions: [PartitionState]
+  public internal(set) var partitions = PartitionTable()
   /// Where in the metadata log it last gave up `flush=os`; zero if it never has.
   var syncedSince = MetadataOffset.zero
 
   /// The state of the partition with this index; nil if there is none.
   public subscript(index: PartitionIndex) -> PartitionState? {
     partitions.indices.contains(Int(index.rawValue)) ? partitions[Int(index.rawValue)] : nil
+  }
+
+  /// The partitions that an `earlier` version of the topic lacks or has in another state, ordered by index.
+  public func changedPartitions(since earlier: Topic) -> [(place: TopicPartition, state: PartitionState)] {
+    partitions.changedIndices(since: earlier.partitions).map(partition)
+  }
+
+  func partition(at index: Int) -> (place: TopicPartition, state: PartitionState) {
+    (TopicPartition(topic: id, partition: PartitionIndex(Int32(index))), partitions[index])
   }
 }

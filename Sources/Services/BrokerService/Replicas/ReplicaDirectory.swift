@@ -127,10 +127,17 @@ final class ReplicaDirectory: DiskInventory {
   }
 
   private func countLeaderships(in image: MetadataImage) {
-    func count(_ topics: [Topic]) -> Int { topics.reduce(0) { $0 + $1.partitions.count { $0.leader == id } } }
-    let changes = image.topicChanges(since: leaderships.image)
-    let replaced = changes.deleted + changes.changed.compactMap { leaderships.image.topic($0.id) }
-    leaderships = (leaderships.count + count(changes.changed) - count(replaced), image)
+    func count(_ topics: [Topic], unlessSameIn other: MetadataImage) -> Int {
+      topics.reduce(0) { sum, topic in
+        let differing = other.topic(topic.id).map(topic.changedPartitions) ?? image.partitions(of: topic)
+        return sum + differing.count { $0.state.leader == id }
+      }
+    }
+    let before = leaderships.image
+    let changes = image.topicChanges(since: before)
+    let replaced = changes.deleted + changes.changed.compactMap { before.topic($0.id) }
+    let gain = count(changes.changed, unlessSameIn: before) - count(replaced, unlessSameIn: image)
+    leaderships = (leaderships.count + gain, image)
     metrics.partitionsLed.set(leaderships.count)
   }
 
