@@ -1,3 +1,5 @@
+public import Model
+
 /// The states of a topic's partitions, by index.
 ///
 /// They are kept in chunks, which a copy shares until it changes them. So neither a change nor finding it again takes a
@@ -14,9 +16,13 @@ public struct PartitionTable: RandomAccessCollection, Hashable, Sendable {
 
   /// The state of the partition with this index.
   public internal(set) subscript(index: Int) -> PartitionState {
-    _read { yield chunks[index / Self.chunkSize][index % Self.chunkSize] }
+    // Not `_read`, which allocates when it is called from another module.
+    get { chunks[index / Self.chunkSize][index % Self.chunkSize] }
     set { chunks[index / Self.chunkSize][index % Self.chunkSize] = newValue }
   }
+
+  /// The leader of the partition with this index, without a copy of its state.
+  public func leader(at index: Int) -> BrokerID? { chunks[index / Self.chunkSize][index % Self.chunkSize].leader }
 
   mutating func append(_ state: PartitionState) {
     if endIndex.isMultiple(of: Self.chunkSize) {

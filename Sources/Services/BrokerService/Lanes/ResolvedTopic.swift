@@ -33,7 +33,7 @@ final class ResolvedTopic: Sendable {
   func place(_ partition: PartitionIndex) -> TopicPartition { TopicPartition(topic: topic.id, partition: partition) }
 
   /// The leader of an existing partition, or nil if it has none. Avoids copying the partition's state.
-  func leader(of partition: PartitionIndex) -> BrokerID? { topic.partitions[Int(partition.rawValue)].leader }
+  func leader(of partition: PartitionIndex) -> BrokerID? { topic.partitions.leader(at: Int(partition.rawValue)) }
 
   /// The partition of a record with this key; `keyless` is that of records without one.
   func partition(forKey key: UnsafeRawBufferPointer?, keyless: PartitionIndex) -> PartitionIndex {
