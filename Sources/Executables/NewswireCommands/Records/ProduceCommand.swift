@@ -80,7 +80,7 @@ enum ProduceCommand {
       topic: topic, partition: arguments[partition], format: arguments.value(format),
       keySeparator: arguments[separator], headers: arguments.all(header))
     if isatty(STDIN_FILENO) == 1 { StandardStreams.warn("Each line is a record; press Ctrl-D to finish.") }
-    var progress = Progress("written", beside: STDIN_FILENO)
+    var progress = ProgressLine(beside: STDIN_FILENO)
     var bytes: Int64 = 0
     var failure: (any Error)?
     // Reading the lines can be what waits, if the producer's buffer is full.
@@ -89,7 +89,7 @@ enum ProduceCommand {
       while let line = try lines.next(), acknowledgements.error == nil {
         bytes += Int64(line.count)
         try await records.send(line, number: lines.count, to: producer)
-        progress.update(records: acknowledgements.records, bytes: bytes)
+        progress.update(records: acknowledgements.records, "written", bytes: bytes)
       }
       // Without a record, nothing has shown yet that the topic exists.
       if lines.count == 0, !interruption.isInterrupted { _ = try await client.admin.describeTopics([topic]) }

@@ -6,7 +6,7 @@ internal import Synchronization
 final class RecordOutput: Sendable {
   private struct State {
     var text: RecordText
-    var progress = Progress("read", beside: STDOUT_FILENO)
+    var progress = ProgressLine(beside: STDOUT_FILENO)
     var records: Int64 = 0
     var bytes: Int64 = 0
     /// The offset after the last record written, by partition.
@@ -64,6 +64,6 @@ final class RecordOutput: Sendable {
     state.bytes += Int64(state.text.bytes.count)
     try state.text.bytes.withUnsafeBytes { try StandardStreams.write($0, to: STDOUT_FILENO) }
     state.text.removeAll()
-    state.progress.update(records: state.records, bytes: state.bytes)
+    state.progress.update(records: state.records, "read", bytes: state.bytes)
   }
 }

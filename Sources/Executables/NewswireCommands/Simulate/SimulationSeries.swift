@@ -1,4 +1,3 @@
-internal import Glibc
 internal import Model
 internal import Runtime
 internal import Simulation
@@ -13,7 +12,7 @@ final class SimulationSeries: Sendable {
     var failure: HistoryReport?
     var seconds = 0.0
     fileprivate var begun = 0
-    fileprivate var nextLine: Instant
+    fileprivate var progress = ProgressLine()
   }
 
   private let first: UInt64
@@ -21,7 +20,7 @@ final class SimulationSeries: Sendable {
   private let plan: HistoryPlan
   private let began = monotonicNow()
   private let end: Instant?
-  private let outcome: Mutex<Outcome>
+  private let outcome = Mutex(Outcome())
 
   /// Creates a series of at most `runs` runs, starting with the seed `first`, for at most `time`.
   init(first: UInt64, runs: Int, time: Duration?, plan: HistoryPlan) {
@@ -29,7 +28,6 @@ final class SimulationSeries: Sendable {
     self.runs = runs
     self.plan = plan
     end = time.map { [began] in began + $0 }
-    outcome = Mutex(Outcome(nextLine: began))
   }
 
   /// Executes the runs, `jobs` at a time.
@@ -37,8 +35,8 @@ final class SimulationSeries: Sendable {
     await withTaskGroup(of: Void.self) { group in
       for _ in 0..<jobs { group.addTask { self.work() } }
     }
-    if isTerminal { try? StandardStreams.write("\r\u{1b}[K", to: STDERR_FILENO) }
     var result = outcome.withLock { $0 }
+    result.progress.clear()
     result.seconds = (monotonicNow() - began).seconds
     return result
   }
@@ -64,16 +62,11 @@ final class SimulationSeries: Sendable {
     }
   }
 
-  private var isTerminal: Bool { isatty(STDERR_FILENO) == 1 }
-
   private func showProgress(_ outcome: inout Outcome) {
-    let now = monotonicNow()
-    guard isTerminal, now >= outcome.nextLine else { return }
-    outcome.nextLine = now + .milliseconds(200)
     let count = Int64(outcome.totals.histories)
-    let aim = runs < .max ? " of \(grouped(Int64(runs)))" : ""
-    let pace = Int64(Double(count) * 60 / max((now - began).seconds, 1e-9))
-    try? StandardStreams.write(
-      "\r\(grouped(count))\(aim) histories, \(grouped(pace)) a minute\u{1b}[K", to: STDERR_FILENO)
+    outcome.progress.update { elapsed in
+      let aim = runs < .max ? " of \(grouped(Int64(runs)))" : ""
+      return "\(grouped(count))\(aim) histories, \(grouped(Int64(Double(count) * 60 / elapsed.seconds))) a minute"
+    }
   }
 }

@@ -60,16 +60,10 @@ struct PartitionEnds: Sendable {
     at offsets: [(place: TopicPartition, offset: Offset)], on loop: EventLoop
   ) async -> [TopicPartition: Timestamp] {
     let deadline = monotonicNow() + Self.timeout
-    return await withTaskGroup(of: (TopicPartition, Timestamp?).self) { group in
-      var found: [TopicPartition: Timestamp] = [:]
-      for (index, (place, offset)) in offsets.enumerated() {
-        if index >= Self.readsAtOnce, let (place, timestamp) = await group.next() { found[place] = timestamp }
-        guard monotonicNow() < deadline else { break }
-        group.addTask { (place, await self.timestamp(of: place, at: offset, until: deadline, on: loop)) }
-      }
-      for await (place, timestamp) in group { found[place] = timestamp }
-      return found
+    let timestamps = await offsets.map(inTasks: Self.readsAtOnce) { place, offset in
+      monotonicNow() < deadline ? await timestamp(of: place, at: offset, until: deadline, on: loop) : nil
     }
+    return zip(offsets, timestamps).reduce(into: [:]) { $0[$1.0.place] = $1.1 }
   }
 
   private func timestamp(
