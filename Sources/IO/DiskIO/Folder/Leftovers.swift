@@ -22,12 +22,6 @@ final class Leftovers: Sendable {
   }
 }
 
-/// Shared by the logs that one thread opens.
-struct OpeningTogether {
-  let leftovers: Leftovers
-  let memory: AlignedMemory
-}
-
 /// The files of a log that is being opened, alone or together with others.
 ///
 /// When many logs are opened, large reads bypass the page cache: the data is more than anybody is about to read.
@@ -35,23 +29,24 @@ struct OpeningFiles: LogStorage {
   private static let directBytesMin = 64 << 10
   let files: PartitionFiles
   /// Nil if the log is opened alone.
-  let others: OpeningTogether?
+  let leftovers: Leftovers?
+  let memory = AlignedMemory()
 
   func fileNames() throws(LogFailure) -> [String] { try files.fileNames() }
 
   func size(of file: LogFile) throws(LogFailure) -> Int? { try files.size(of: file) }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
-    guard let others, buffer.count >= Self.directBytesMin else {
+    guard leftovers != nil, buffer.count >= Self.directBytesMin else {
       return try files.read(file, at: position, into: buffer)
     }
-    return try DiskReading(files: files, memory: others.memory).read(file, at: position, into: buffer)
+    return try DiskReading(files: files, memory: memory).read(file, at: position, into: buffer)
   }
 
   func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
     // Recovery finds out by itself what has not reached the disk.
     try files.open(file).withDescriptor(SystemCalls.dismissFailedWriteBack)
-    guard others?.leftovers.areDurable == true else { return try files.invalidateCache(file, from: position) }
+    guard leftovers?.areDurable == true else { return try files.invalidateCache(file, from: position) }
     try files.forgetCached(file, from: position)
   }
 }

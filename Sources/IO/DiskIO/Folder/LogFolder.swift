@@ -313,11 +313,11 @@ public final class LogFolder: Sendable {
   public func open(
     _ partition: TopicPartition, configuration: LogConfiguration, now: Timestamp
   ) throws(LogFailure) -> OpenedLog {
-    try open(partition, configuration: configuration, now: now, with: nil)
+    try open(partition, configuration: configuration, now: now, among: nil)
   }
 
   private func open(
-    _ partition: TopicPartition, configuration: LogConfiguration, now: Timestamp, with others: OpeningTogether?
+    _ partition: TopicPartition, configuration: LogConfiguration, now: Timestamp, among leftovers: Leftovers?
   ) throws(LogFailure) -> OpenedLog {
     let files = files(of: partition)
     if try SystemCalls.size(files.path) == nil {
@@ -330,10 +330,10 @@ public final class LogFolder: Sendable {
     defer { files.forgetAll() }
     let recovered = try files.blamingBadSectors { () throws(LogFailure) in
       try Recovery(partition: partition, configuration: configuration, now: now)
-        .perform(on: OpeningFiles(files: files, others: others))
+        .perform(on: OpeningFiles(files: files, leftovers: leftovers))
     }
     // The killed process may have replaced the manifest without syncing the folder.
-    if !recovered.report.wasClean, others?.leftovers.areDurable != true { try SystemCalls.syncFolder(files.path) }
+    if !recovered.report.wasClean, leftovers?.areDurable != true { try SystemCalls.syncFolder(files.path) }
     let writer = LogWriter(files: files)
     let log = try recovered.repaired { (effect, generation) throws(LogFailure) in
       writer.performAlone(DiskOperation(effect: effect, generation: generation))
@@ -357,11 +357,9 @@ public final class LogFolder: Sendable {
     _ wanted: [(partition: TopicPartition, configuration: LogConfiguration)], now: Timestamp
   ) -> [Result<OpenedLog, LogFailure>] {
     let leftovers = Leftovers(on: cache.fileSystem)
-    return wanted.concurrentMap(threadsCount: 8) {
-      OpeningTogether(leftovers: leftovers, memory: AlignedMemory())
-    } _: { log, others in
+    return wanted.map(onThreads: 8, named: "open") { log in
       Result { () throws(LogFailure) in
-        try self.open(log.partition, configuration: log.configuration, now: now, with: others)
+        try self.open(log.partition, configuration: log.configuration, now: now, among: leftovers)
       }
     }
   }

@@ -24,7 +24,7 @@ struct BrokerFolders: Sendable {
   init(paths: [String], logger: Logger) throws {
     // A new folder may lie within another new one.
     let areAllThere = paths.allSatisfy { access($0, F_OK) == 0 }
-    let outcomes = paths.concurrentMap(threadsCount: areAllThere ? Self.recoveriesAtOnce : 1) { path in
+    let outcomes = paths.map(onThreads: areAllThere ? Self.recoveriesAtOnce : 1, named: "replay") { path in
       var random = SystemRandom()
       return Result { () throws(LogFailure) in
         try LogFolder(path: path, random: &random, folderCount: paths.count, decompressor: decompressRecords)
@@ -101,7 +101,7 @@ struct BrokerFolders: Sendable {
   /// Opens all replicas, in several folders at once.
   func openAll(now: Timestamp, logger: Logger) throws -> [FoundReplica<OpenedLog>] {
     let listed = try all.map { folder in (folder, try folder.partitions()) }
-    let found = listed.concurrentMap(threadsCount: Self.recoveriesAtOnce) { folder, places in
+    let found = listed.map(onThreads: Self.recoveriesAtOnce, named: "recover") { folder, places in
       zip(places, folder.open(places.map { ($0, LogConfiguration()) }, now: now)).map { place, outcome in
         report(place, folder, outcome, logger)
         return FoundReplica(place: place, folder: folder.id, outcome: outcome)
