@@ -1,4 +1,3 @@
-import Model
 import Runtime
 import Testing
 
@@ -21,7 +20,7 @@ struct CallTasksTests {
     let started = Signal<String>()
     try await tasks.run { [loop] tasks in
       for (name, tasks) in [("a", tasks), ("b", CallTasks(loop))] {
-        let handles = try (1...4).map { number in try tasks.add(isCostly: false) { started.send("\(name)\(number)") } }
+        let handles = (1...4).map { number in tasks.add(isCostly: false) { started.send("\(name)\(number)") } }
         handles[2].cancel()
       }
     }
@@ -33,9 +32,9 @@ struct CallTasksTests {
     let started = Signal<String>()
     let running = try await occupy(tasks)
     try await tasks.run { tasks in
-      try tasks.add(isCostly: true) { started.send("cancelled") }.cancel()
-      _ = try tasks.add(isCostly: true) { started.send("costly") }
-      _ = try tasks.add(isCostly: false) { started.send("cheap") }
+      tasks.add(isCostly: true) { started.send("cancelled") }.cancel()
+      _ = tasks.add(isCostly: true) { started.send("costly") }
+      _ = tasks.add(isCostly: false) { started.send("cheap") }
     }
     #expect(try await started.next() == "cheap")
     running.execute { $0[0].cancel() }
@@ -47,25 +46,31 @@ struct CallTasksTests {
   func node() async throws {
     let (started, tasks) = (Signal<Void>(), LoopBound(CallTasks(loop, isOfNode: true), on: loop))
     let running = try await occupy(tasks)
-    try await tasks.run { _ = try $0.add(isCostly: true) { started.send() } }
+    try await tasks.run { _ = $0.add(isCostly: true) { started.send() } }
     try await started.next()
     running.execute { for handle in $0 { handle.cancel() } }
   }
 
-  @Test("only so many wait, even if they have been cancelled")
-  func bound() async throws {
+  @Test("cancelled ones do not pile up behind those that run")
+  func cancelled() async throws {
     let running = try await occupy(tasks)
-    try await tasks.run { for _ in 0..<CallTasks.waitingMax { try $0.add(isCostly: true) {}.cancel() } }
-    let refusal = await #expect(throws: Refusal.self) { try await tasks.run { _ = try $0.add(isCostly: true) {} } }
-    #expect(refusal?.reason == .resourceExhausted)
+    let keptCount = try await tasks.run { tasks in
+      let areKept = (0..<10_000).map { _ in
+        let handle = tasks.add(isCostly: true) {}
+        handle.cancel()
+        return { [weak handle] in handle != nil }
+      }
+      return areKept.count { $0() }
+    }
+    #expect(keptCount < 100)
     running.execute { for handle in $0 { handle.cancel() } }
   }
 
   /// Takes all of a client's turns for costly calls, with tasks that run until they are cancelled.
   private func occupy(_ tasks: LoopBound<CallTasks>) async throws -> LoopBound<[CallTasks.Handle]> {
     try await tasks.run { [loop] tasks in
-      let handles = try (0..<CallTasks.costlyMax).map { _ in
-        try tasks.add(isCostly: true) { try? await Task.sleep(for: .seconds(3600)) }
+      let handles = (0..<CallTasks.costlyMax).map { _ in
+        tasks.add(isCostly: true) { try? await Task.sleep(for: .seconds(3600)) }
       }
       return LoopBound(handles, on: loop)
     }

@@ -136,7 +136,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
   /// hundreds, each for long work.
   public func giveWay() async {
     await withUnsafeContinuation { continuation in
-      execute { self.herd.add(givingWayOn: self) { continuation.resume() } }
+      execute { self.herd.add(Turns.givingWay(on: self) { continuation.resume() }) }
     }
   }
 

@@ -49,9 +49,9 @@ public final class Turns {
     for notice in notices { notice() }
   }
 
-  /// Runs `body` in its turn, which lasts until `loop` has run the jobs that are waiting after `body`.
-  public func add(givingWayOn loop: EventLoop, _ body: @escaping () -> Void) {
-    add { done in
+  /// A job that runs `body`, and whose turn lasts until `loop` has run what is waiting after that.
+  public static func givingWay(on loop: EventLoop, _ body: @escaping () -> Void) -> Job {
+    { done in
       body()
       LoopBound(done, on: loop).enqueue { $0() }
     }

@@ -42,7 +42,7 @@ extension Router {
           }
         }
       }
-      if let task { call.cancelled = { _ in task.cancel() } }
+      call.cancelled = { _ in task.cancel() }
     }
   }
 
@@ -134,7 +134,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
       }
     }
     // Requests stay encoded until the task has started.
-    if task != nil { call.pauseReceiving() }
+    call.pauseReceiving()
   }
 
   func messageReceived(_ message: ByteSlice) {

@@ -1,4 +1,3 @@
-import Model
 import Runtime
 
 /// Starts the tasks that handle a connection's calls, in their order. Belongs to the connection's loop.
@@ -11,6 +10,8 @@ final class CallTasks {
     fileprivate var body: (@Sendable () async -> Void)?
     fileprivate var task: Task<Void, Never>?
 
+    fileprivate func isWanted() -> Bool { body != nil }
+
     /// Cancels the task. One that is still waiting never starts.
     func cancel() {
       body = nil
@@ -20,8 +21,6 @@ final class CallTasks {
 
   /// How many costly calls are handled at a time.
   static let costlyMax = 16
-  /// Cancelled calls keep their places, so the number of streams is no bound for those that wait.
-  static let waitingMax = 1 << 15
   /// A node forwards the calls of many clients, so its connection counts as this many.
   private static let nodeWeight = 16
 
@@ -36,28 +35,22 @@ final class CallTasks {
     costly = Turns(atOnce: weight * Self.costlyMax)
   }
 
-  /// Runs `body` as a task in its turn. Throws RESOURCE_EXHAUSTED if too many are waiting.
-  func add(isCostly: Bool, _ body: @escaping @Sendable () async -> Void) throws(Refusal) -> Handle {
-    guard (isCostly ? costly : starts).waitingCount < Self.waitingMax else {
-      throw Refusal(.resourceExhausted, "\(Self.waitingMax) calls of this connection are waiting; try again later")
-    }
+  /// Runs `body` as a task in its turn.
+  func add(isCostly: Bool, _ body: @escaping @Sendable () async -> Void) -> Handle {
     let handle = Handle()
     handle.body = body
-    if isCostly { costly.add { done in self.start(handle, then: done) } } else { start(handle, then: nil) }
+    if isCostly { costly.add(if: handle.isWanted) { self.start(handle, then: $0) } } else { start(handle, then: nil) }
     return handle
   }
 
   private func start(_ handle: Handle, then done: (() -> Void)?) {
-    starts.add(givingWayOn: loop) { [loop] in
-      guard let body = handle.body.take() else {
-        done?()
-        return
-      }
+    let job = Turns.givingWay(on: loop) { [loop] in
       let done = done.map { LoopBound($0, on: loop) }
-      handle.task = Task(executorPreference: loop) {
-        await body()
+      handle.task = Task(executorPreference: loop) { [body = handle.body.take()] in
+        await body?()
         done?.execute { $0() }
       }
     }
+    starts.add(if: handle.isWanted, job) { done?() }
   }
 }

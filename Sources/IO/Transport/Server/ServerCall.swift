@@ -132,14 +132,9 @@ final class ServerCall {
     abort(Status(refusal, node: connection.facts.node), .deadlineExceeded)
   }
 
-  /// Has a task handle the call, in its turn. Ends the call and returns nil if too many are waiting.
-  func startTask(isCostly: Bool = false, _ body: @escaping @Sendable () async -> Void) -> CallTasks.Handle? {
-    do {
-      return try connection.tasks.add(isCostly: isCostly, body)
-    } catch {
-      fail(Status(error, node: connection.facts.node))
-      return nil
-    }
+  /// Has a task handle the call, in its turn.
+  func startTask(isCostly: Bool = false, _ body: @escaping @Sendable () async -> Void) -> CallTasks.Handle {
+    connection.tasks.add(isCostly: isCostly, body)
   }
 
   // MARK: The answer

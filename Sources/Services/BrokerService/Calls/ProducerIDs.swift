@@ -11,12 +11,11 @@ final class ProducerIDs: Sendable {
     var block: Range<Int64> = 0..<0
     /// The request for the next block, which all callers share: each is a record in the metadata log.
     var taking: Task<Void, any Error>?
+    /// The callers that wait for it. Awaiting the task itself would keep those that have been cancelled.
+    var waiting: [ObjectIdentifier: Bell] = [:]
   }
 
   private static let timeout = Duration.seconds(10)
-  /// Callers that have given up go on waiting for the coordinator, so their connections do not limit their number.
-  private static let waitingMax = 4096
-  private let waitingCount = Atomic(0)
   private let coordinators: Channel
   private let broker: BrokerID
   private let state = Mutex(State())
@@ -40,23 +39,35 @@ final class ProducerIDs: Sendable {
       guard let epoch else {
         throw Refusal(.coordinatorNotAvailable, "this broker is not registered yet")
       }
-      defer { waitingCount.subtract(1, ordering: .relaxed) }
-      guard waitingCount.add(1, ordering: .relaxed).oldValue < Self.waitingMax else {
-        throw Refusal(.coordinatorNotAvailable, "\(Self.waitingMax) calls are waiting for producer ids")
-      }
-      try await sharedTaking(epoch)?.value
+      try await awaitBlock(epoch)
     }
   }
 
-  /// Nil if a block has arrived meanwhile.
-  private func sharedTaking(_ epoch: Int64) -> Task<Void, any Error>? {
-    state.withLock { state in
-      guard state.block.isEmpty, state.taking == nil else { return state.taking }
-      state.taking = Task {
-        defer { self.state.withLock { $0.taking = nil } }
-        try await takeBlock(epoch)
-      }
+  private func awaitBlock(_ epoch: Int64) async throws {
+    let bell = Bell()
+    let taking = state.withLock { state -> Task<Void, any Error>? in
+      guard state.block.isEmpty else { return nil }
+      state.taking = state.taking ?? startTaking(epoch)
+      state.waiting[ObjectIdentifier(bell)] = bell
       return state.taking
+    }
+    guard let taking else { return }
+    await bell.wait()
+    state.withLock { $0.waiting[ObjectIdentifier(bell)] = nil }
+    try Task.checkCancellation()
+    try await taking.value
+  }
+
+  private func startTaking(_ epoch: Int64) -> Task<Void, any Error> {
+    Task {
+      defer {
+        let bells = state.withLock { state in
+          defer { (state.taking, state.waiting) = (nil, [:]) }
+          return state.waiting.values
+        }
+        for bell in bells { bell.ring() }
+      }
+      try await takeBlock(epoch)
     }
   }
 

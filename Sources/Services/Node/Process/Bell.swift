@@ -2,7 +2,7 @@ internal import Synchronization
 
 /// Wakes the one task that waits for it, or the next one to wait. Unlike the iterator of an `AsyncStream`, it can be
 /// awaited again after a cancelled wait.
-final class Bell: Sendable {
+public final class Bell: Sendable {
   private enum State {
     case silent
     /// Rung while nobody was waiting.
@@ -12,8 +12,11 @@ final class Bell: Sendable {
 
   private let state = Mutex(State.silent)
 
+  /// Creates a bell that has not rung.
+  public init() {}
+
   /// Wakes the waiting task. Ringing twice before anybody waits counts once.
-  func ring() {
+  public func ring() {
     let waiting = state.withLock { state -> CheckedContinuation<Void, Never>? in
       guard case .awaited(let continuation) = state else {
         state = .rung
@@ -26,7 +29,7 @@ final class Bell: Sendable {
   }
 
   /// Waits until the bell rings or the task is cancelled. Only one task may wait at a time.
-  func wait() async {
+  public func wait() async {
     await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         let isOver = state.withLock { state in
