@@ -31,18 +31,18 @@ private struct Host: DiskInventory {
   func damage(of place: TopicPartition) -> ReplicaDamage? { damage }
   func hasHeld(_ place: TopicPartition, in folder: UUID128) -> Bool { held.contains(folder) }
 
-  /// Tells of metadata in which broker 2 leads, and this broker has its replica in `folder`, or none.
+  /// Tells of metadata in which this broker, number 1, has its replica in `folder`, or none.
   @discardableResult
   mutating func assign(
     _ folder: UUID128?, inSync: Bool = true, epoch: Int32 = 0, registration: Int64 = 5, isInDoubt: Bool = false,
-    namesFolder: Bool = true, others: [Int32] = [2]
+    namesFolder: Bool = true, others: [Int32] = [2], leader: Int32 = 2
   ) throws
     -> [String]
   {
     let own = folder.map { [ReplicaPlace(broker: BrokerID(1), folder: namesFolder ? $0 : nil)] } ?? []
     let state = PartitionState(
       replicas: own + others.map { ReplicaPlace(broker: BrokerID($0), folder: nil) },
-      isr: (inSync ? own.map(\.broker) : []) + others.map { BrokerID($0) }, leader: BrokerID(2),
+      isr: (inSync ? own.map(\.broker) : []) + others.map { BrokerID($0) }, leader: BrokerID(leader),
       leaderEpoch: LeaderEpoch(epoch),
       epoch: .zero, isInDoubt: isInDoubt)
     let broker = BrokerRegistration(
@@ -95,6 +95,20 @@ struct ReplicaRosterTests {
     #expect(try host.assign(second) == [])
     #expect(try host.assign(second, epoch: 1) == ["update"])
     #expect(try host.assign(nil) == ["delete 2"])
+  }
+
+  @Test("a leadership counts once, through changes and registrations, until it ends")
+  func leaderships() throws {
+    var host = Host()
+    for (leader, epoch, count): (Int32, Int32, Int) in [(1, 0, 1), (1, 0, 1), (1, 1, 1), (2, 2, 0), (1, 3, 1)] {
+      try host.assign(first, epoch: epoch, leader: leader)
+      #expect(host.roster.ledCount == count)
+    }
+    host.handle(.registered(BrokerEpoch(6)))
+    try host.assign(first, epoch: 4, registration: 6, leader: 1)
+    #expect(host.roster.ledCount == 1)
+    try host.assign(nil, epoch: 5, registration: 6)
+    #expect(host.roster.ledCount == 0)
   }
 
   @Test("damaged copies can be spared once the replica is whole again, or while two others are")

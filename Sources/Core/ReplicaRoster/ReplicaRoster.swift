@@ -22,6 +22,8 @@ public struct ReplicaRoster<Log: ReplicaLog> {
   private var clearing: [TopicPartition: Set<UUID128>] = [:]
   /// The effects of the current event.
   private var effects: [Effect] = []
+  /// How many partitions this broker leads in the metadata last applied.
+  public private(set) var ledCount = 0
 
   /// Creates the roster of a process that has started with these disk folders, and found these replicas in them.
   public init(broker: BrokerID, folders: [UUID128], found: [FoundReplica<Log>]) {
@@ -67,6 +69,7 @@ public struct ReplicaRoster<Log: ReplicaLog> {
     guard let registration, image.broker(id)?.epoch == registration else { return }
     let before = applied
     told = (image, registration)
+    if before == nil { ledCount = 0 }
     let hasSameBrokers = before?.brokers == image.brokers
     let changes = before.map(image.topicChanges)
     let affected = hasSameBrokers ? changes?.changed : nil
@@ -78,11 +81,14 @@ public struct ReplicaRoster<Log: ReplicaLog> {
         let hasSameCandidates =
           hasSameBrokers || before?.candidates(in: state, for: id) == image.candidates(in: state, for: id)
         guard !hasSameSettings || !hasSameCandidates || old?[place.partition] != state else { continue }
+        if state.leader == id { ledCount += 1 }
+        if old?[place.partition]?.leader == id { ledCount -= 1 }
         if state.hasReplica(on: id) { assign(place, disks) } else { discard(place) }
       }
     }
     let isOrphan = { (place: TopicPartition) in image.partition(place) == nil }
     let orphans = changes?.lostPartitions ?? (entries.keys.filter(isOrphan) + unplaced.places.filter(isOrphan))
+    ledCount -= orphans.count { before?.partition($0)?.leader == id }
     for place in orphans.sorted() { discard(place) }
     effects.append(.applied(image))
   }

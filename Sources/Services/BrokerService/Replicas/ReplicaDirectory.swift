@@ -21,8 +21,6 @@ final class ReplicaDirectory: DiskInventory {
   private let logger: Logger
   private let loop: EventLoop
   private var roster: Roster
-  /// How many partitions this broker leads in the metadata last applied.
-  private var leaderships = (count: 0, image: MetadataImage())
   private var isClosed = false
   /// True if damaged replicas are going to be looked at.
   private var isRepairScheduled = false
@@ -95,7 +93,7 @@ final class ReplicaDirectory: DiskInventory {
     switch effect {
     case .resignAll: for lane in lanes.all { lane.execute { $0.resignAll() } }
     case .applied(let image):
-      countLeaderships(in: image)
+      metrics.partitionsLed.set(roster.ledCount)
       onApplied(image.endOffset)
     case .open(let assignment, let folder):
       keepers[folder]?.open(assignment.place, LogConfiguration(assignment.configuration))
@@ -124,21 +122,6 @@ final class ReplicaDirectory: DiskInventory {
     case .delete(let place, let folder, let next):
       closeLog(of: place, next: next, isKept: false) { $0.delete(place, in: folder) }
     }
-  }
-
-  private func countLeaderships(in image: MetadataImage) {
-    func count(_ topics: [Topic], unlessSameIn other: MetadataImage) -> Int {
-      topics.reduce(0) { sum, topic in
-        let differing = other.topic(topic.id).map(topic.changedPartitions) ?? image.partitions(of: topic)
-        return sum + differing.count { $0.state.leader == id }
-      }
-    }
-    let before = leaderships.image
-    let changes = image.topicChanges(since: before)
-    let replaced = changes.deleted + changes.changed.compactMap { before.topic($0.id) }
-    let gain = count(changes.changed, unlessSameIn: before) - count(replaced, unlessSameIn: image)
-    leaderships = (leaderships.count + gain, image)
-    metrics.partitionsLed.set(leaderships.count)
   }
 
   /// Takes a replica from its lane. A leader first finishes its writes, if `next` names its successor.
