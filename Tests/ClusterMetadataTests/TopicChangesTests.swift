@@ -1,6 +1,7 @@
-import ClusterMetadata
 import Model
 import Testing
+
+@testable import ClusterMetadata
 
 @Suite("How the topics of two images differ")
 struct TopicChangesTests {
@@ -63,6 +64,18 @@ struct TopicChangesTests {
     #expect(before.changedPartitions(since: after).map(\.place) == [0, 127, 128].map { place(1, $0) })
     #expect(after.partitions.count == 385 && after.partitions.count { $0 == led } == 3)
     #expect(before.partitions.allSatisfy { $0 == state })
+  }
+
+  @Test("a change to one partition copies only its chunk")
+  func sharedChunks() {
+    var before = PartitionTable()
+    for _ in 0..<300 { before.append(state) }
+    var after = before
+    after[130] = PartitionState(replicas: [], isr: [], leader: BrokerID(1), leaderEpoch: .zero, epoch: .zero)
+    let areShared = zip(before.chunks, after.chunks).map { old, new in
+      old.withUnsafeBytes { old in new.withUnsafeBytes { $0.baseAddress == old.baseAddress } }
+    }
+    #expect(areShared == [true, false, true])
   }
 
   @Test("a backup lacks the partitions that were added since")

@@ -225,12 +225,9 @@ def test_compressed_messages_of_one_connection_do_not_hold_up_those_of_another(c
     with Peer(cluster) as peer:
         peer.begin()
         peer.send(b"".join(calls))
-        time.sleep(0.3)
-        began = time.monotonic()
+        frames = peer.await_pong()
         cluster.broker().Produce(ordinary, timeout=60, compression=grpc.Compression.Gzip)
-        waited = time.monotonic() - began
-        peer.await_headers(400)
-        assert waited < (time.monotonic() - began) / 4
+        assert len({stream for kind, _, stream, _ in frames + peer.await_pong() if kind == 1}) < 300
 
 
 def test_callers_that_send_faster_than_their_messages_are_decompressed_are_slowed_down(tmp_path):

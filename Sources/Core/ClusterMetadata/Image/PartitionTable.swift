@@ -7,7 +7,7 @@ public import Model
 public struct PartitionTable: RandomAccessCollection, Hashable, Sendable {
   private static var chunkSize: Int { 128 }
 
-  private var chunks: [[PartitionState]] = []
+  private(set) var chunks: [[PartitionState]] = []
   /// The number of partitions.
   public private(set) var endIndex = 0
 
