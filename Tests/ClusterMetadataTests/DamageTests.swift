@@ -426,6 +426,8 @@ struct DamageTests {
     }
     #expect(try state(cluster).leader == BrokerID(1) && state(cluster).isr == ids(1))
     #expect(try refusals() == [.notEnoughReplicas, .notEnoughReplicas])
+    cluster.handle(.recordsDiscarded(Refusal(.diskFull, "full"), from: cluster.image.endOffset))
+    #expect(try refusals() == [.notEnoughReplicas, .notEnoughReplicas], "a failed write makes it forget nothing")
     // The minimum of a move that is under way must not count for the one that replaces it.
     let earlier = ReassignPartitions(moves: [
       .init(.init(topic: .name("orders"), partition: place.partition), to: ids(2, 3))

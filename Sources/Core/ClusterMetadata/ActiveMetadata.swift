@@ -30,12 +30,7 @@ struct ActiveMetadata: Sendable {
     self.policy = policy
     balance = Balance(at: now, policy)
     awakeAt = now
-    for broker in image.brokers where broker.availability != .fenced {
-      brokerLeases.renew(broker.id, until: now + policy.lease)
-    }
-    for coordinator in image.groupCoordinators where coordinator.isLive {
-      groupCoordinatorLeases.renew(coordinator.id, until: now + policy.lease)
-    }
+    leaseLivingNodes(at: now)
   }
 
   var nextDeadline: Instant? {
@@ -116,16 +111,19 @@ struct ActiveMetadata: Sendable {
     into effects: inout [ClusterMetadata.Effect]
   ) {
     proposed.removeLast(proposed.count - Int(offset - committed.endOffset))
-    var reachability = draft.reachability
-    reachability.settleAgain(at: now)
-    draft = Draft(image: committed, policy: policy)
-    draft.reachability = reachability
+    draft.startOver(from: committed)
+    draft.reachability.settleAgain(at: now)
     for record in proposed { draft.emit(record) }
     _ = draft.takeRecords()
     let kept = parked.partitioningIndex { $0.end > offset }
     effects += parked[kept...].map { .reply($0.token, .failure(refusal)) }
     parked.removeLast(parked.count - kept)
     // Nodes that could not be fenced get another lease, so that they are fenced when it expires.
+    leaseLivingNodes(at: now)
+  }
+
+  /// Gives a lease to every node that counts as alive and has none.
+  private mutating func leaseLivingNodes(at now: Instant) {
     for broker in draft.image.brokers where broker.availability != .fenced && brokerLeases.end(of: broker.id) == nil {
       brokerLeases.renew(broker.id, until: now + policy.lease)
     }

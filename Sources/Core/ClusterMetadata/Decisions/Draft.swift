@@ -21,6 +21,11 @@ struct Draft: Sendable {
     self.policy = policy
   }
 
+  /// Goes back to an earlier image. What the brokers have reported remains true.
+  mutating func startOver(from image: MetadataImage) {
+    (self.image, counts, records) = (image, ReplicaCounts(image), [])
+  }
+
   /// Proposes a record and applies it to the image.
   mutating func emit(_ record: MetadataRecord) {
     counts.prepare(for: record, on: image)
