@@ -130,6 +130,8 @@ extension Admin {
 
   /// Describes the named topics and all their partitions. Throws if one of the topics does not exist.
   public func describeTopics(_ names: [String]) async throws -> [TopicDescription] {
+    // A request without names would ask for all topics.
+    guard !names.isEmpty else { return [] }
     let request = NewswireV1.DescribeTopicsRequest(topics: names.map { .init(topic: $0) })
     let answer = try await cluster.call(nil, NewswireV1.Metadata.describeTopics, request)
     return try answer.topics.map { topic in

@@ -287,6 +287,7 @@ struct ConsumerTests {
     #expect(error?.reason == .topicAlreadyExists)
     #expect(try await client.admin.listTopics().map(\.name) == ["t", "u"])
     #expect(try await client.admin.describeTopics(["u"])[0].partitions.count == 4)
+    #expect(try await client.admin.describeTopics([]).isEmpty)
     #expect(try await client.admin.brokers().map(\.id) == [1, 2])
     #expect(try await client.admin.describeCluster().activeCoordinatorID == 1)
     await client.close()
