@@ -23,7 +23,6 @@ public final class NewswireClient: Sendable {
   /// How to reach the cluster.
   public let configuration: ClientConfiguration
   let cluster: Cluster
-  private let isClosed = Mutex(false)
 
   /// Creates a client for the cluster named in the configuration. Reads the certificates, but connects only on first
   /// use.
@@ -71,12 +70,5 @@ public final class NewswireClient: Sendable {
   /// Closes the client and everything created from it, immediately. Close producers and group consumers first, so that
   /// they can send what they have buffered and leave their groups. Otherwise, records fail with `closed`, or with
   /// `outcomeUnknown` if they may have been written.
-  public func close() async {
-    let isFirst = isClosed.withLock { isClosed in
-      defer { isClosed = true }
-      return !isClosed
-    }
-    guard isFirst else { return }
-    await cluster.close()
-  }
+  public func close() async { await cluster.close() }
 }

@@ -38,7 +38,7 @@ struct BenchReportTests {
     let json = report([result()], [.init(name: "batch_bytes", value: .integer(131_072))]).json()
     #expect(json["machine"]?["cores"] == .integer(2))
     #expect(json["settings"]?["batch_bytes"] == .integer(131_072))
-    #expect(json["version"] == .string(NewswireProgram.version))
+    #expect(json["version"] == .string(newswireVersion))
     guard case .array(let results)? = json["results"], let first = results.first else {
       Issue.record("no results")
       return

@@ -167,7 +167,7 @@ struct DamageTests {
 
   @Test("records that pose as thousands of batches do not make a start read them thousands of times")
   func posingBatches() throws {
-    final class Counting: LogStorage {
+    final class Counting: RecoveryStorage {
       let disk: SimulatedDisk
       var bytes = 0
       init(_ disk: SimulatedDisk) { self.disk = disk }

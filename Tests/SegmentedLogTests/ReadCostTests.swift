@@ -12,12 +12,7 @@ struct ReadCostTests {
     private(set) var readBytes = 0
 
     init(_ disk: any LogStorage) { self.disk = disk }
-    func fileNames() throws(LogFailure) -> [String] { try disk.fileNames() }
     func size(of file: LogFile) throws(LogFailure) -> Int? { try disk.size(of: file) }
-    func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
-      try disk.invalidateCache(file, from: position)
-    }
-
     func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
       if case .records = file { readBytes += buffer.count }
       return try disk.read(file, at: position, into: buffer)

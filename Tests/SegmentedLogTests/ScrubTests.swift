@@ -331,3 +331,9 @@ struct ScrubTests {
     try pass(host)
   }
 }
+
+extension SimulatedDisk {
+  fileprivate func salvage(batchAt offset: Offset, writtenIn epoch: LeaderEpoch) throws -> [UInt8]? {
+    try salvage(batchAt: offset, writtenIn: epoch, among: fileNames())
+  }
+}

@@ -59,7 +59,7 @@ final class Cluster: Sendable {
 
   /// Closes the link, and waits briefly so that pending operations can finish with an error.
   func close() async {
-    isClosing.store(true, ordering: .relaxed)
+    guard !isClosing.exchange(true, ordering: .relaxed) else { return }
     await withCheckedContinuation { continuation in
       link.execute { link in
         link.close()
@@ -96,7 +96,6 @@ final class Cluster: Sendable {
 
   /// Looks up the cluster's nodes, unless they are known.
   private func learnNodes(_ timeout: Duration?, again: Bool = false) async throws {
-    try checkOpen()
     let isKnown = try await run(link) { !$0.cache.nodes.isEmpty }
     guard again || !isKnown else { return }
     let answer = try await call(nil, NewswireV1.Metadata.describeCluster, .init(), timeout: timeout)
@@ -109,7 +108,6 @@ final class Cluster: Sendable {
     broker: Int32, _ method: Method<Request, Answer>, _ request: Request, timeout: Duration? = nil,
     isForwardable: Bool = false
   ) async throws -> Answer {
-    try checkOpen()
     let isKnown = try await run(link) { $0.cache.address(.broker, broker) != nil }
     if !isKnown { try await learnNodes(timeout, again: true) }
     // The route of the latest attempt. By its end, a detour may be over.
@@ -130,7 +128,7 @@ final class Cluster: Sendable {
 
   private func call<Request: Message, Answer: Message>(
     _ channels: @escaping @Sendable (ClusterLink) -> [Channel], _ method: Method<Request, Answer>, _ request: Request,
-    timeout: Duration?, isIdempotent: Bool = true, explain: (NewswireError) async throws -> NewswireError = { $0 }
+    timeout: Duration?, isIdempotent: Bool = true, explain: (NewswireError) async throws -> NewswireError
   ) async throws -> Answer {
     let patience = try await run(link) { $0.patience }
     let deadline = ContinuousClock.now + min(timeout ?? patience, patience)
@@ -142,7 +140,6 @@ final class Cluster: Sendable {
     var previous: NewswireError?
     while true {
       try Task.checkCancellation()
-      try checkOpen()
       let candidates = try await run(link) { link in
         try link.checkOpen()
         return channels(link)
@@ -190,7 +187,6 @@ final class Cluster: Sendable {
 
   /// Waits until a topic and the cluster's nodes are known.
   func resolve(_ topic: String) async throws -> MetadataCache.Topic {
-    try checkOpen()
     let answer = PendingAnswer<MetadataCache.Topic>()
     try await run(link) { $0.resolve(topic) { answer.give($0.mapError { $0 as any Error }) } }
     return try await answer.wait()

@@ -19,7 +19,7 @@ extension NewswireError {
       case .resourceExhausted: (.resourceExhausted, true)
       case .unimplemented: (.unsupported, false)
       case .invalidArgument: (.invalidRequest, false)
-      default: (Reason(rawValue: ErrorReason.internal.rawValue), false)
+      default: (.internal, false)
       }
     self.init(
       reason, status.message.isEmpty ? "the call failed (\(status.code))" : status.message, isRetriable: isRetriable)

@@ -66,7 +66,7 @@ struct FetchPlan {
   static let corruptMax = 30
 
   let resetPolicy: ResetPolicy
-  let pause: RetryBackoff
+  private let pause = RetryBackoff()
   /// How long to keep retrying an unknown topic. A newly created topic may not have reached every node yet.
   let unknownTopicPatience: Duration
   private var entries: [TopicPartition: Entry] = [:]
@@ -78,11 +78,8 @@ struct FetchPlan {
   /// The same for all partitions, so that those that have failed together go on in one stream.
   private var jitter: Double?
 
-  init(
-    resetPolicy: ResetPolicy, pause: RetryBackoff = RetryBackoff(), unknownTopicPatience: Duration = .seconds(2)
-  ) {
+  init(resetPolicy: ResetPolicy, unknownTopicPatience: Duration = .seconds(2)) {
     self.resetPolicy = resetPolicy
-    self.pause = pause
     self.unknownTopicPatience = unknownTopicPatience
   }
 

@@ -60,10 +60,7 @@ public final class GroupConsumer: Sendable {
 
   /// The partitions that the member is currently reading.
   public var assignment: [TopicPartition] {
-    get async throws {
-      try cluster.checkOpen()
-      return try await cluster.run(session) { $0.assignment }
-    }
+    get async throws { try await cluster.run(session) { $0.assignment } }
   }
 
   /// Commits all processed records of the assigned partitions. Moves a committed offset backwards only if an
@@ -105,7 +102,6 @@ public final class GroupConsumer: Sendable {
   private func wait(
     _ body: @escaping @Sendable (GroupSession, @escaping @Sendable (Result<Void, NewswireError>) -> Void) -> Void
   ) async throws {
-    try cluster.checkOpen()
     let answer = PendingAnswer<Void>()
     try await cluster.run(session) { session in body(session) { answer.give($0.mapError { $0 as any Error }) } }
     try await answer.wait()

@@ -58,7 +58,7 @@ struct GroupMember {
 
   let topics: [String]
   let isStatic: Bool
-  let pause: RetryBackoff
+  private let pause = RetryBackoff()
   private var state = State.joining
   /// The epoch to commit with; nil if there is none.
   private(set) var epoch: Int32?
@@ -78,10 +78,9 @@ struct GroupMember {
   /// True if that join may arrive after the latest heartbeat.
   private var mayBeOvertaken = false
 
-  init(topics: [String], isStatic: Bool, pause: RetryBackoff = RetryBackoff()) {
+  init(topics: [String], isStatic: Bool) {
     self.topics = topics
     self.isStatic = isStatic
-    self.pause = pause
   }
 
   /// True once the member has left or failed.

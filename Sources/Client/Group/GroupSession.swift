@@ -255,8 +255,8 @@ final class GroupSession {
           number,
           GroupMember.Answer(
             epoch: answer.memberEpoch, assignment: assigned,
-            heartbeatInterval: answer.heartbeatInterval?.duration ?? .seconds(5),
-            sessionTimeout: answer.sessionTimeout?.duration ?? .seconds(45)), now: loop.now))
+            heartbeatInterval: answer.heartbeatInterval?.duration ?? .zero,
+            sessionTimeout: answer.sessionTimeout?.duration ?? .zero), now: loop.now))
     case .failure(let status):
       let error = noteFailure(NewswireError(status))
       perform(member.failed(number, error, now: loop.now, using: &random))

@@ -1,4 +1,4 @@
-/// A deterministic random number generator (SplitMix64) for simulations and tests. Not for secrets.
+/// A deterministic random number generator (SplitMix64) for simulations, tests and ties in placements. Not for secrets.
 public struct Seeded: RandomNumberGenerator, Sendable {
   private var state: UInt64
 

@@ -47,19 +47,13 @@ public struct RecordBatchView {
   public func validate(
     decompressor: Decompressor?, decompressedBytesMax: Int = decompressedBytesMax, requiresKeys: Bool = false
   ) throws(RecordBatchError) {
-    guard let codec = header.attributes.codec else { throw .unknownCodec(Int(header.attributes.rawValue & 0b111)) }
+    guard header.attributes.codec != nil else { throw .unknownCodec(Int(header.attributes.rawValue & 0b111)) }
     guard header.recordsCount > 0, header.recordsCount - 1 == header.lastOffsetDelta else {
       throw .countMismatch(recordsCount: header.recordsCount, lastOffsetDelta: header.lastOffsetDelta)
     }
     try validateChecksum()
-    if codec == .none {
-      try validateRecords(storedRecords, requiresKeys)
-    } else {
-      let opened = try decompressed(with: decompressor, bytesMax: decompressedBytesMax)
-      let outcome = opened.withUnsafeBytes { records in
-        Result { () throws(RecordBatchError) in try validateRecords(records, requiresKeys) }
-      }
-      try outcome.get()
+    try withRecords(decompressor: decompressor, bytesMax: decompressedBytesMax) { (records) throws(RecordBatchError) in
+      try validateRecords(records, requiresKeys)
     }
   }
 

@@ -64,7 +64,7 @@ public struct BatchLookup: Hashable, Sendable {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .batch(let header) where header.nextOffset > offset: return header
       case .batch(let header): place.pass(header)
-      case .end: throw .damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+      case .end: throw .wrongEnd(of: segment, at: place)
       case .invalid(let finding): throw .damaged(at: place, finding)
       }
     }

@@ -28,7 +28,7 @@ public struct IndexRebuild: Hashable, Sendable {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end:
         guard place.offset == segment.end.offset else {
-          throw .damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+          throw .wrongEnd(of: segment, at: place)
         }
         builder.addTimeEntry()
         let (offsets, times) = builder.drain()

@@ -8,7 +8,7 @@ public struct LogConfiguration: Hashable, Sendable {
   public var segmentAgeMax: Duration
   /// The approximate number of log bytes per index entry (`index.interval.bytes`).
   public var indexIntervalBytes: Int
-  /// The maximum size of a segment's index; reaching it closes the segment (`segment.index.bytes`).
+  /// The maximum size of a segment's index; reaching it closes the segment.
   public var indexBytesMax: Int
   /// The number of bytes between checkpoints. Recovery after a crash reads about this much.
   public var checkpointBytes: Int

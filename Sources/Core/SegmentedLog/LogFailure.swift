@@ -90,4 +90,8 @@ extension LogFailure {
   static func wrongChecksum(at place: LogPosition) -> LogFailure {
     damaged(at: place, "the checksum of the record batch with offset \(place.offset) is wrong")
   }
+
+  static func wrongEnd(of segment: SegmentExtent, at place: LogPosition) -> LogFailure {
+    damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+  }
 }

@@ -5,12 +5,16 @@ internal import RecordBatch
 ///
 /// They run synchronously, on a real or simulated disk.
 public protocol LogStorage {
-  /// The names of all files in the folder, in any order.
-  func fileNames() throws(LogFailure) -> [String]
   /// The size of a file; nil if it does not exist.
   func size(of file: LogFile) throws(LogFailure) -> Int?
   /// Reads from `position` until `buffer` is full or the file ends. Returns the number of bytes read.
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int
+}
+
+/// What recovery needs in addition.
+public protocol RecoveryStorage: LogStorage {
+  /// The names of all files in the folder, in any order.
+  func fileNames() throws(LogFailure) -> [String]
   /// Syncs the file, and ensures that later reads from `position` on come from the disk, not from the page cache.
   ///
   /// After a failed sync, the page cache keeps showing bytes that never reached the disk, and the next sync succeeds.

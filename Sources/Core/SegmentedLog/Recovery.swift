@@ -73,7 +73,7 @@ public struct Recovery: Sendable {
   }
 
   /// Reads the folder. An empty one becomes a new log; a damaged one is refused.
-  public func perform(on storage: some LogStorage) throws(LogFailure) -> RecoveredLog {
+  public func perform(on storage: some RecoveryStorage) throws(LogFailure) -> RecoveredLog {
     let files = try storage.fileNames().compactMap { LogFile(name: $0) }
     guard files.contains(.manifest) else { return try create(files, on: storage) }
     guard let size = try storage.size(of: .manifest) else { throw missing(.manifest) }
@@ -131,7 +131,7 @@ public struct Recovery: Sendable {
   }
 
   private func scan(
-    _ manifest: Manifest, _ files: [LogFile], recordsSize: Int, on storage: some LogStorage, repairs: [LogEffect]
+    _ manifest: Manifest, _ files: [LogFile], recordsSize: Int, on storage: some RecoveryStorage, repairs: [LogEffect]
   ) throws(LogFailure) -> RecoveredLog {
     var repairs = repairs
     var manifest = manifest

@@ -6,8 +6,10 @@ extension LogStorage {
   ///
   /// An offset and a leader epoch identify a batch on all replicas. Nil unless it is intact and as it was written:
   /// compaction treats each replica differently.
-  public func salvage(batchAt offset: Offset, writtenIn epoch: LeaderEpoch) throws(LogFailure) -> [UInt8]? {
-    let segments = try fileNames().compactMap { LogFile(name: $0)?.segment }
+  public func salvage(
+    batchAt offset: Offset, writtenIn epoch: LeaderEpoch, among fileNames: [String]
+  ) throws(LogFailure) -> [UInt8]? {
+    let segments = fileNames.compactMap { LogFile(name: $0)?.segment }
     guard let id = segments.filter({ $0.base <= offset }).max(), let size = try size(of: .records(id)) else {
       return nil
     }

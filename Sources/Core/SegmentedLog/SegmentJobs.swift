@@ -27,7 +27,7 @@ public struct TruncationLookup: Hashable, Sendable {
     scanning: while true {
       switch try scanner.batch(at: place.position, expected: place.offset) {
       case .end where place.offset < min(offset, segment.end.offset):
-        throw .damaged(at: place, "it ends with offset \(place.offset) instead of \(segment.end.offset)")
+        throw .wrongEnd(of: segment, at: place)
       case .end: break scanning
       case .invalid(let finding): throw .damaged(at: place, finding)
       case .batch where place.offset == offset: break scanning

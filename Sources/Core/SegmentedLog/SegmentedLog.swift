@@ -158,18 +158,6 @@ public struct SegmentedLog: Sendable {
   /// The number of segments.
   public var segmentsCount: Int { segments.count }
 
-  /// The segments, oldest first, for reporting.
-  public var segmentSummaries:
-    [(id: SegmentID, offsets: Range<Offset>, sizeInBytes: Int, newest: Timestamp?, isActive: Bool)]
-  {
-    segments.indices.map { index in
-      let isActive = index == segments.count - 1
-      let end = isActive ? self.end.offset : segments[index + 1].base
-      let segment = segments[index]
-      return (segment.id, segment.base..<end, segment.sizeInBytes, segment.newest?.timestamp, isActive)
-    }
-  }
-
   /// The newest record's timestamp and offset; nil if the log has no records.
   public var newest: TimestampedOffset? {
     segments.reduce(nil) { best, segment in

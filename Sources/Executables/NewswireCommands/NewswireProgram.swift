@@ -1,11 +1,9 @@
 internal import Configuration
 internal import Glibc
+internal import Model
 
 /// The `newswire` command line program.
 public enum NewswireProgram {
-  /// The version shared by all of Newswire's programs.
-  static let version = "0.1.0"
-
   /// Runs the command given by this process's arguments and returns the exit status.
   public static func run() async -> Int32 {
     BoundProgram.becomeIfAsked()
@@ -37,5 +35,5 @@ public enum NewswireProgram {
         ClusterCommands.cluster, ClusterCommands.brokers, PartitionCommands.command, CertificateCommands.command,
         BenchCommands.command, SimulateCommand.command,
       ]),
-    version: version)
+    version: newswireVersion)
 }

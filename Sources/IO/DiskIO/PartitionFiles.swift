@@ -165,7 +165,7 @@ final class FileCache: Sendable {
 }
 
 /// The files of one partition's folder. Can be used on any thread.
-struct PartitionFiles: LogStorage, Sendable {
+struct PartitionFiles: RecoveryStorage, Sendable {
   /// The path of the disk folder and the partition, kept apart because the path is shared by many logs.
   let parent: String
   let partition: TopicPartition

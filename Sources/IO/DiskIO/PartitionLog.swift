@@ -118,24 +118,8 @@ public final class PartitionLog {
   public var sizeInBytes: Int { log.sizeInBytes }
   /// The number of segments.
   public var segmentsCount: Int { log.segmentsCount }
-  /// A summary of a segment.
-  public struct SegmentSummary: Hashable, Sendable {
-    /// From its first offset to the one after its last.
-    public let offsets: Range<Offset>
-    /// The size of its batches.
-    public let sizeInBytes: Int
-    /// The timestamp of its newest record; nil if it has none.
-    public let newest: Timestamp?
-    /// True for the last segment, which is still being written.
-    public let isActive: Bool
-  }
-
   /// The segments, oldest first.
-  public var segments: [SegmentSummary] {
-    log.segmentSummaries.map {
-      SegmentSummary(offsets: $0.offsets, sizeInBytes: $0.sizeInBytes, newest: $0.newest, isActive: $0.isActive)
-    }
-  }
+  public var segments: [SegmentSummary] { log.segmentSummaries }
 
   /// The rules for rolling, keeping and compacting segments. Can be changed at any time.
   public var configuration: LogConfiguration {

@@ -31,7 +31,7 @@ struct BrokerMembership: MembershipCalls {
     let request = NewswireInternalV1.RegisterBrokerRequest(
       brokerID: name.number ?? 0, incarnation: incarnation.bytes, clusterID: try folders.knownCluster()?.bytes ?? [],
       listeners: MetadataCodec.wire(listeners), rack: rack ?? "", folderIDs: present.map(\.id.bytes),
-      softwareVersion: NodeProcess.version, featureLevelMax: Int32(FeatureLevel.first.rawValue),
+      softwareVersion: newswireVersion, featureLevelMax: Int32(FeatureLevel.first.rawValue),
       damagedLogs: health.damagedLogs,
       folderUses: present.map(\.use).map {
         NewswireInternalV1.FolderUse(brokerEpoch: $0.epoch, incarnations: $0.processes.map(\.bytes))

@@ -101,7 +101,7 @@ public final class CoordinatorNode: NodeService {
   public func start(listeners: [ListenerAddress]) async throws {
     let registration = CoordinatorRegistration(
       id: CoordinatorID(environment.name.number ?? 0), listeners: listeners,
-      rack: environment.configuration[NodeKeys.rack], version: NodeProcess.version,
+      rack: environment.configuration[NodeKeys.rack], version: newswireVersion,
       registeredAt: wallClock())
     let cluster = environment.name.cluster
     if let other = environment.view.image.cluster?.name, other != cluster {

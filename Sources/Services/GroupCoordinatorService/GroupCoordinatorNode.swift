@@ -28,7 +28,7 @@ public final class GroupCoordinatorNode: NodeService {
   ) { configuration throws(ConfigurationError) in
     try NodeKeys.check(Keys.heartbeat, against: Keys.session, in: configuration)
   } make: {
-    try GroupCoordinatorNode($0)
+    GroupCoordinatorNode($0)
   }
 
   private enum Keys {
@@ -47,7 +47,7 @@ public final class GroupCoordinatorNode: NodeService {
     static let all: [any ConfigurationSetting] = [session, heartbeat, retention, members]
   }
 
-  private init(_ environment: NodeEnvironment) throws {
+  private init(_ environment: NodeEnvironment) {
     self.environment = environment
     let configuration = environment.configuration
     var policy = GroupPolicy()

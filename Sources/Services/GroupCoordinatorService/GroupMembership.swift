@@ -33,7 +33,7 @@ final class GroupMembershipCalls: MembershipCalls {
     let request = NewswireInternalV1.RegisterGroupCoordinatorRequest(
       nodeID: environment.name.number ?? 0, incarnation: incarnation.bytes,
       clusterID: environment.view.image.cluster?.id.bytes ?? [], listeners: MetadataCodec.wire(listeners),
-      rack: environment.configuration[NodeKeys.rack] ?? "", softwareVersion: NodeProcess.version)
+      rack: environment.configuration[NodeKeys.rack] ?? "", softwareVersion: newswireVersion)
     let response = try await keepingLease(\.leaseMs) { [coordinators] in
       try await coordinators.unary(
         NewswireInternalV1.GroupLifecycle.registerGroupCoordinator, request,

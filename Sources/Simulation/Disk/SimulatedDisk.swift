@@ -2,7 +2,7 @@ public import Model
 public import SegmentedLog
 
 /// The folder of one log on a disk that loses unsynced data, tears writes at sector boundaries and can be full.
-public final class SimulatedDisk: LogStorage {
+public final class SimulatedDisk: RecoveryStorage {
   /// A file: the content that a reader sees, and how it differs from what is certain to survive a power failure.
   public struct File {
     /// The content that a reader sees.

@@ -58,15 +58,11 @@ struct CleaningDisk: CompactionStorage {
   /// False in tests that break the rule that cleaned files must be synced.
   let syncs: Bool
 
-  func fileNames() -> [String] { disk.fileNames() }
-
   func size(of file: LogFile) -> Int? { disk.size(of: file) }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
     try disk.read(file, at: position, into: buffer)
   }
-
-  func invalidateCache(_ file: LogFile, from position: Int) { disk.invalidateCache(file, from: position) }
 
   func create(_ file: LogFile) throws(LogFailure) { try disk.create(file) }
 

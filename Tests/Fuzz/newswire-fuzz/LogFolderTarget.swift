@@ -52,7 +52,9 @@ func fuzzLogFolder(_ bytes: UnsafeRawBufferPointer) {
 
 private func salvage(from folder: MemoryFolder) {
   for (offset, epoch) in [(Offset(7), LeaderEpoch(0)), (Offset(84), LeaderEpoch(1)), (Offset(228), LeaderEpoch(2))] {
-    guard let batch = try? folder.salvage(batchAt: offset, writtenIn: epoch) else { continue }
+    guard let batch = try? folder.salvage(batchAt: offset, writtenIn: epoch, among: folder.fileNames()) else {
+      continue
+    }
     guard endOfIntactBatches(batch[...], from: offset) != nil else { fatalError("no batch is salvaged at \(offset)") }
   }
 }

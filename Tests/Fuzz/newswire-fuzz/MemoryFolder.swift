@@ -1,7 +1,7 @@
 import SegmentedLog
 
 /// A log's folder in memory, which performs the log's effects.
-struct MemoryFolder: LogStorage {
+struct MemoryFolder: RecoveryStorage {
   var files: [LogFile: [UInt8]] = [:]
 
   func fileNames() -> [String] { files.keys.map(\.name) }

@@ -30,7 +30,8 @@ extension Draft {
       }
     }
     try checkOwnFolders(asked)
-    var registration = asked.with(epoch: BrokerEpoch(image.endOffset.rawValue))
+    var registration = asked
+    registration.epoch = BrokerEpoch(image.endOffset.rawValue)
     registration.absentFolders = absentFolders(in: asked)
     emit(.brokerRegistered(registration))
     for (place, state) in image.partitions(on: asked.id) {
@@ -214,12 +215,6 @@ extension Draft {
 }
 
 extension BrokerRegistration {
-  func with(epoch: BrokerEpoch) -> BrokerRegistration {
-    var registration = self
-    registration.epoch = epoch
-    return registration
-  }
-
   /// True if `other` is from the same process and has the same contents.
   func isRepeated(by other: BrokerRegistration) -> Bool {
     incarnation == other.incarnation && listeners == other.listeners && rack == other.rack && folders == other.folders

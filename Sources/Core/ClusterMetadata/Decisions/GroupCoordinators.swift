@@ -29,7 +29,8 @@ extension Draft {
           metadata: Self.address(known.registration.listeners), field: "group_coordinator_id")
       }
     }
-    let registration = asked.with(epoch: GroupCoordinatorEpoch(image.endOffset.rawValue))
+    var registration = asked
+    registration.epoch = GroupCoordinatorEpoch(image.endOffset.rawValue)
     emit(.groupCoordinatorRegistered(registration))
     assignGroupShards()
     return (registration.epoch, cluster)
@@ -94,12 +95,6 @@ func balancedOwners<Owner: Hashable & Comparable>(of present: [Owner?], among li
 }
 
 extension GroupCoordinatorRegistration {
-  func with(epoch: GroupCoordinatorEpoch) -> GroupCoordinatorRegistration {
-    var registration = self
-    registration.epoch = epoch
-    return registration
-  }
-
   /// True if `other` is from the same process and has the same contents.
   func isRepeated(by other: GroupCoordinatorRegistration) -> Bool {
     incarnation == other.incarnation && listeners == other.listeners && rack == other.rack && version == other.version

@@ -9,8 +9,8 @@ extension Draft {
     return request.moves.map { move in
       do throws(Refusal) {
         let (place, state) = try resolve(move.target)
-        let target = try checkTarget(move.replicas, of: place, state)
-        let moved = try moving(place, state, to: target)
+        try checkTarget(move.replicas, of: place, state)
+        let moved = try moving(place, state, to: move.replicas)
         guard named.insert(place).inserted else {
           throw Refusal(.invalidRequest, "the request moves \(name(place)) twice", field: "partition")
         }
@@ -37,9 +37,7 @@ extension Draft {
         + "one is in sync, or see `newswire partitions verify`", field: "replicas")
   }
 
-  private func checkTarget(
-    _ target: [BrokerID], of place: TopicPartition, _ state: PartitionState
-  ) throws(Refusal) -> [BrokerID] {
+  private func checkTarget(_ target: [BrokerID], of place: TopicPartition, _ state: PartitionState) throws(Refusal) {
     guard target.count <= policy.replicationFactorMax else {
       throw Refusal(
         .invalidReplicationFactor,
@@ -59,7 +57,6 @@ extension Draft {
           field: "replicas")
       }
     }
-    return target
   }
 
   /// Adds replicas for waiting moves, as long as fewer than `concurrentMovesMax` are running. A move that got a new

@@ -64,12 +64,8 @@ extension ActiveShard {
     guard let subscription = heartbeat.subscription else {
       throw Refusal(.invalidRequest, "a member that joins must say which topics it reads", field: "topics")
     }
-    guard let group = table.groups[heartbeat.group] else {
-      guard table.groups.count < policy.groupsPerShardMax else {
-        throw Refusal(.resourceExhausted, "the shard has \(table.groups.count) groups, the maximum")
-      }
-      return metadata(of: heartbeat, subscription)
-    }
+    try checkRoom(for: heartbeat.group)
+    guard let group = table.groups[heartbeat.group] else { return metadata(of: heartbeat, subscription) }
     if let known = group.members[heartbeat.member] {
       guard known.metadata.instanceID == heartbeat.instanceID else { throw fencedInstance(heartbeat) }
     } else if let instance = heartbeat.instanceID, let other = group.member(instance: instance) {
@@ -149,6 +145,13 @@ extension ActiveShard {
     return member
   }
 
+  /// Throws if the group is new, and the shard is full.
+  func checkRoom(for group: GroupID) throws(Refusal) {
+    guard table.groups.count < policy.groupsPerShardMax || table.groups[group] != nil else {
+      throw Refusal(.resourceExhausted, "the shard has \(table.groups.count) groups, the maximum")
+    }
+  }
+
   // MARK: - Leaving
 
   private mutating func leave(_ heartbeat: GroupHeartbeat) throws(Refusal) -> GroupHeartbeat.Reply {
@@ -161,7 +164,7 @@ extension ActiveShard {
   private mutating func leaveTemporarily(_ heartbeat: GroupHeartbeat) throws(Refusal) -> GroupHeartbeat.Reply {
     let key = MemberKey(group: heartbeat.group, member: heartbeat.member)
     let member = try checkKnown(heartbeat)
-    guard heartbeat.instanceID != nil, member.metadata.instanceID == heartbeat.instanceID else {
+    guard heartbeat.instanceID != nil else {
       throw Refusal(
         .invalidRequest,
         "only a static member can leave temporarily; \(heartbeat.member) has no instance id of its own",

@@ -7,7 +7,7 @@ extension ActiveShard {
     let fence = try commitFence(request)
     return request.offsets.map { commit in
       do throws(Refusal) {
-        try fence.check(commit.place)
+        try fence?.check(commit.place)
         try checkPlace(commit.place, commit.offset)
         guard commit.metadata.utf8.count <= policy.offsetMetadataBytesMax else {
           throw Refusal(
@@ -36,28 +36,26 @@ extension ActiveShard {
 
   /// The partitions that a commit may include.
   private struct CommitFence {
-    /// The partitions held by the committer; nil if all are allowed.
-    let held: Set<TopicPartition>?
+    /// The partitions held by the committer.
+    let held: Set<TopicPartition>
     let refusal: Refusal
 
     func check(_ place: TopicPartition) throws(Refusal) {
-      if let held, !held.contains(place) { throw refusal }
+      if !held.contains(place) { throw refusal }
     }
   }
 
   /// Returns the partitions that may be committed. Only members can commit, and only for partitions that they hold; if
-  /// the group has no members, anyone can.
-  private func commitFence(_ request: CommitOffsets) throws(Refusal) -> CommitFence {
+  /// the group has no members, anyone can, and the result is nil.
+  private func commitFence(_ request: CommitOffsets) throws(Refusal) -> CommitFence? {
     let group = table.groups[request.group]
     guard let committer = request.member else {
       guard group?.members.isEmpty ?? true else {
         throw Refusal(
           .unknownMemberID, "group \(request.group) has members; only they can commit its offsets", field: "member_id")
       }
-      guard group != nil || table.groups.count < policy.groupsPerShardMax else {
-        throw Refusal(.resourceExhausted, "the shard has \(table.groups.count) groups, the maximum")
-      }
-      return CommitFence(held: nil, refusal: Refusal(.internal, "everybody may commit"))
+      try checkRoom(for: request.group)
+      return nil
     }
     let assignment = try checkMember(committer, of: request.group).assignment
     return CommitFence(
@@ -122,9 +120,7 @@ extension ActiveShard {
     try checkSize(resets.count)
     let group = table.groups[id] ?? ConsumerGroup()
     guard group.members.isEmpty else { throw notEmpty(id, group) }
-    guard table.groups[id] != nil || table.groups.count < policy.groupsPerShardMax else {
-      throw Refusal(.resourceExhausted, "the shard has \(table.groups.count) groups, the maximum")
-    }
+    try checkRoom(for: id)
     return resets.map { reset in
       let old = group.offsets[reset.place]?.offset
       do throws(Refusal) {

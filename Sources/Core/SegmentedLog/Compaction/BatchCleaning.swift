@@ -91,16 +91,10 @@ struct BatchCleaning {
     let header = batch.header
     guard header.baseOffset < comparedEnd, !Self.isLeftAlone(header) else { return .same }
     if header.recordsCount == 0 { return mustStay(header) ? .same : .gone }
-    let opened: [UInt8]?
-    if header.attributes.codec == CompressionCodec.none {
-      opened = nil
-    } else {
-      // A batch that cannot be decompressed is kept; its keys were not mapped either.
-      guard let bytes = try codecs.records(of: batch) else { return .same }
-      opened = bytes
-      openedBytes += bytes.count
-    }
-    guard let opened else { return try clean(batch, batch.storedRecords) }
+    guard header.attributes.codec != CompressionCodec.none else { return try clean(batch, batch.storedRecords) }
+    // A batch that cannot be decompressed is kept; its keys were not mapped either.
+    guard let opened = try codecs.records(of: batch) else { return .same }
+    openedBytes += opened.count
     return try opened.withUnsafeBytes { records in
       Result { () throws(RecordBatchError) in try clean(batch, records) }
     }.get()

@@ -197,12 +197,11 @@ extension SegmentScanner {
   mutating func checked(
     _ place: LogPosition, _ extent: SegmentExtent, _ epochs: LeaderEpochHistory
   ) throws(LogFailure) -> RecordBatchHeader? {
-    let finding: String
     switch try batch(at: place.position, expected: place.offset) {
     case .end:
       guard place.offset != extent.end.offset else { return nil }
-      finding = "it ends with offset \(place.offset) instead of \(extent.end.offset)"
-    case .invalid(let words): finding = words
+      throw .wrongEnd(of: extent, at: place)
+    case .invalid(let finding): throw .damaged(at: place, finding)
     case .batch(let header):
       // With all of the batch in the window, the caller uses the very bytes that are verified. A larger size may be corrupt.
       let plausibleBytesMax = 8 << 20
@@ -211,13 +210,11 @@ extension SegmentScanner {
       }
       let isKnown = place.offset >= epochs.entries.first?.startOffset ?? .zero
       if isKnown, header.leaderEpoch != epochs.epoch(at: header.baseOffset) {
-        finding = "the record batch with offset \(place.offset) states a leader epoch that it was not written in"
-      } else if try isChecksumValid(header, at: place.position) {
-        return header
-      } else {
-        finding = "the checksum of the record batch with offset \(place.offset) is wrong"
+        throw .damaged(
+          at: place, "the record batch with offset \(place.offset) states a leader epoch that it was not written in")
       }
+      guard try isChecksumValid(header, at: place.position) else { throw .wrongChecksum(at: place) }
+      return header
     }
-    throw .damaged(at: place, finding)
   }
 }

@@ -183,12 +183,10 @@ enum TopicCommands {
         throw UsageError(
           "nothing to change: give --config K=V, --reset KEY, --partitions N or --replication-factor N")
       }
-      let now = try await client.admin.alterTopic(
+      let count = try await client.admin.alterTopic(
         name, set: changes, reset: resets, partitions: arguments[newPartitions],
         replicationFactor: arguments[newReplicationFactor],
         validateOnly: arguments.contains(CommonOptions.dryRun))
-      // A dry run returns the current state.
-      let count = arguments[newPartitions] ?? now
       let done = arguments.contains(CommonOptions.dryRun) ? "can be altered" : "altered"
       try arguments.show(
         text: "Topic \(name) \(done): \(count) partitions\n",

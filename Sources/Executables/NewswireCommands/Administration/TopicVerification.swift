@@ -132,17 +132,17 @@ private struct Replicas {
       error.reason == .dataCorrupt ? .damaged(from: nil, error.message) : .absent("out of service: \(error)")
   }
 
-    /// The brokers whose replicas are available, the leader first.
-    var present: [Int32] {
-      let present = partition.replicas.filter { absent[$0] == nil }
-      return present.filter { $0 == partition.leader } + present.filter { $0 != partition.leader }
-    }
+  /// The brokers whose replicas are available, the leader first.
+  var present: [Int32] {
+    let present = partition.replicas.filter { absent[$0] == nil }
+    return present.filter { $0 == partition.leader } + present.filter { $0 != partition.leader }
+  }
 
-    /// The first offset that all of them have.
-    var start: Int64 { present.compactMap { logs[$0]?.logStartOffset }.max() ?? 0 }
+  /// The first offset that all of them have.
+  var start: Int64 { present.compactMap { logs[$0]?.logStartOffset }.max() ?? 0 }
 
-    /// Replicas are compacted independently, so their bytes may differ before this offset.
-    var comparableStart: Int64 { present.compactMap { logs[$0]?.compaction?.comparedEndOffset }.reduce(start, max) }
+  /// Replicas are compacted independently, so their bytes may differ before this offset.
+  var comparableStart: Int64 { present.compactMap { logs[$0]?.compaction?.comparedEndOffset }.reduce(start, max) }
 
   /// The leader's high watermark; without a leader, the highest that any replica knows.
   var end: Int64 {

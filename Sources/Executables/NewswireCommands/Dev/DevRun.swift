@@ -7,6 +7,8 @@ internal import Runtime
 struct DevRun: Sendable {
   private enum Wish: Sendable {
     case stop
+    /// Every node is serving.
+    case ready
     case supervisor(Supervisor.Event)
     /// Time has passed, and these nodes are not ready yet.
     case stillWaiting([PlannedNode])
@@ -23,19 +25,17 @@ struct DevRun: Sendable {
   private let readiness: Readiness
   private let wishes: AsyncStream<Wish>
   private let wish: AsyncStream<Wish>.Continuation
-  private let forwarding: Task<Void, Never>
 
   init(plan: ClusterPlan, folder: ClusterFolder, programs: String, restarts: Bool, loop: EventLoop) throws {
     self.plan = plan
     self.folder = folder
     self.programs = programs
     let (wishes, wish) = AsyncStream<Wish>.makeStream()
-    let (events, event) = AsyncStream<Supervisor.Event>.makeStream()
     self.wishes = wishes
     self.wish = wish
-    forwarding = Task { for await event in events { wish.yield(.supervisor(event)) } }
-    let supervisor = Supervisor(
-      plan: plan, folder: folder, programs: programs, restarts: restarts, loop: loop, events: event)
+    let supervisor = Supervisor(plan: plan, folder: folder, programs: programs, restarts: restarts, loop: loop) {
+      wish.yield(.supervisor($0))
+    }
     self.supervisor = supervisor
     readiness = try Readiness(folder, loop: loop)
     loop.execute {
@@ -57,7 +57,6 @@ struct DevRun: Sendable {
     let watching = Task { await watch() }
     let status = await followWishes(since: began)
     folder.removeClientEnvironment()
-    forwarding.cancel()
     // Its calls must end before their loop does.
     watching.cancel()
     await watching.value
@@ -75,16 +74,16 @@ struct DevRun: Sendable {
         return 0
       case .stillWaiting(let nodes):
         for node in nodes { StandardStreams.say("\(node.name) is not serving yet; log: \(folder.log(of: node))") }
-      case .supervisor(.ready):
+      case .ready:
         do {
           try await welcome(after: monotonicNow() - began)
         } catch {
           return await fail("\(error)")
         }
       case .supervisor(.failed(let cause)): return await fail(cause)
-      case .supervisor(.ended(let node, let end, let pause)):
-        if pause == nil { living.remove(node) }
-        let next = pause.map { _ in "restarting it" } ?? "not restarting it (--no-restart)"
+      case .supervisor(.ended(let node, let end, let isRestarted)):
+        if !isRestarted { living.remove(node) }
+        let next = isRestarted ? "restarting it" : "not restarting it (--no-restart)"
         StandardStreams.say("\(node.name) \(end); \(next)")
         if living.isEmpty { return await fail("no node is running") }
       }
@@ -119,7 +118,7 @@ struct DevRun: Sendable {
         }
       }
       group.cancelAll()
-      if waitingFor.isEmpty { wish.yield(.supervisor(.ready)) }
+      if waitingFor.isEmpty { wish.yield(.ready) }
     }
   }
 

@@ -7,10 +7,8 @@ internal import Runtime
 actor Supervisor {
   /// An event for the cluster command to handle.
   enum Event: Sendable {
-    /// Every node is serving.
-    case ready
-    /// A node has ended; `restartsIn` is nil if it will not be restarted.
-    case ended(PlannedNode, ProcessEnd, restartsIn: Duration?)
+    /// A node has ended.
+    case ended(PlannedNode, ProcessEnd, isRestarted: Bool)
     /// The cluster cannot work.
     case failed(String)
   }
@@ -29,7 +27,7 @@ actor Supervisor {
   let loop: EventLoop
   private let programs: String
   private let restarts: Bool
-  private let events: AsyncStream<Event>.Continuation
+  private let report: @Sendable (Event) -> Void
   private var children: [String: ChildProcess] = [:]
   private var keepers: [String: Task<Void, Never>] = [:]
   private var wasReady = false
@@ -39,20 +37,20 @@ actor Supervisor {
   /// Creates a supervisor; `programs` is the folder of the services' executables.
   init(
     plan: ClusterPlan, folder: ClusterFolder, programs: String, restarts: Bool, loop: EventLoop,
-    events: AsyncStream<Event>.Continuation
+    report: @escaping @Sendable (Event) -> Void
   ) {
     self.plan = plan
     self.folder = folder
     self.programs = programs
     self.restarts = restarts
     self.loop = loop
-    self.events = events
+    self.report = report
   }
 
   /// The process ID of a node, if it is running.
   func processID(of node: PlannedNode) -> Int32? { children[node.name]?.id }
 
-  /// Starts a node; `events` reports what happens to it.
+  /// Starts a node, and reports what happens to it.
   func start(_ node: PlannedNode) { keepers[node.name] = Task { await keep(node) } }
 
   func hasBecomeReady() { wasReady = true }
@@ -90,17 +88,17 @@ actor Supervisor {
       do {
         end = try await run(node)
       } catch {
-        events.yield(.failed("\(node.name) cannot be started: \(error)"))
+        report(.failed("\(node.name) cannot be started: \(error)"))
         return
       }
       guard !isStopping else { return }
       let pause = pace.pause(afterLiving: monotonicNow() - began)
       if !wasReady, end == .exited(2) || pace.earlyExitCount >= Self.earlyDeathsMax || !restarts {
-        events.yield(
+        report(
           .failed("\(node.name) \(end); see its log: \(folder.log(of: node))\n\(folder.lastWords(of: node))"))
         return
       }
-      events.yield(.ended(node, end, restartsIn: restarts ? pause : nil))
+      report(.ended(node, end, isRestarted: restarts))
       guard restarts else { return }
       try? await Task.sleep(for: pause)
     }
@@ -122,7 +120,7 @@ actor Supervisor {
     do {
       try folder.writeProcessID(child.id, of: node)
     } catch {
-      events.yield(.failed("\(error)"))
+      report(.failed("\(error)"))
     }
     let end = await child.end
     children[node.name] = nil

@@ -31,7 +31,6 @@ enum ProducerChoices {
     options.compression = arguments.value(compression)
     options.isIdempotent = arguments.value(idempotence) == .on
     options.batchBytes = arguments.value(batchBytes)
-    options.requestBytes = max(options.requestBytes, options.batchBytes)
     options.stickyBytes = arguments.value(stickyBytes)
     options.linger = arguments.value(linger)
     if arguments.contains(ConnectionOptions.timeout) {

@@ -18,16 +18,10 @@ final class CleaningFiles: CompactionStorage {
 
   deinit { close() }
 
-  func fileNames() throws(LogFailure) -> [String] { try files.fileNames() }
-
   func size(of file: LogFile) throws(LogFailure) -> Int? { try files.size(of: file) }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
     try files.blamingBadSectors { () throws(LogFailure) in try files.read(file, at: position, into: buffer) }
-  }
-
-  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
-    try files.invalidateCache(file, from: position)
   }
 
   func create(_ file: LogFile) throws(LogFailure) {

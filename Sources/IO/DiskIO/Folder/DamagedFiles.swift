@@ -1,5 +1,4 @@
 public import Bytes
-internal import Glibc
 public import Model
 internal import SegmentedLog
 
@@ -12,7 +11,7 @@ struct DamagedFiles: LogStorage {
   func size(of file: LogFile) throws(LogFailure) -> Int? { try SystemCalls.size("\(path)/\(file)") }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
-    let opened = FileReference(owning: try SystemCalls.open("\(path)/\(file)", flags: O_RDONLY))
+    let opened = FileReference(owning: try SystemCalls.open("\(path)/\(file)", flags: 0))
     return try SystemCalls.read(opened, at: position, into: buffer, name: file.name)
   }
 
@@ -25,9 +24,6 @@ struct DamagedFiles: LogStorage {
     }
     return bytes
   }
-
-  /// Only recovery needs it, which these files never see again.
-  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) { throw .closed }
 }
 
 extension PartitionLog {
@@ -37,7 +33,7 @@ extension PartitionLog {
     look { (files) throws(LogFailure) -> [UInt8]? in
       for suffix in LogFolder.damagedSuffixes {
         let copy = DamagedFiles(path: files.path + suffix)
-        if let batch = try? copy.salvage(batchAt: offset, writtenIn: epoch) { return batch }
+        if let batch = try? copy.salvage(batchAt: offset, writtenIn: epoch, among: copy.fileNames()) { return batch }
       }
       return nil
     } completion: {

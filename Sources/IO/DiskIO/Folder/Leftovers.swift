@@ -25,7 +25,7 @@ final class Leftovers: Sendable {
 /// The files of a log that is being opened, alone or together with others.
 ///
 /// When many logs are opened, large reads bypass the page cache: the data is more than anybody is about to read.
-struct OpeningFiles: LogStorage {
+struct OpeningFiles: RecoveryStorage {
   private static let directBytesMin = 64 << 10
   let files: PartitionFiles
   /// Nil if the log is opened alone.

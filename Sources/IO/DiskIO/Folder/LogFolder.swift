@@ -36,7 +36,7 @@ final class LogDecisions: @unchecked Sendable {
 
 /// A disk folder that holds replicas. It has its own identity: a replica is assigned to a broker and a folder.
 ///
-/// A lock keeps other processes out. All methods block, so call them off the event loops.
+/// A lock keeps other processes out. Methods block unless they say otherwise, so call them off the event loops.
 public final class LogFolder: Sendable {
   /// The folder's path.
   public let path: String

@@ -6,11 +6,7 @@ struct CachedReading: LogStorage {
   let files: PartitionFiles
   let thread: DiskThreads
 
-  func fileNames() throws(LogFailure) -> [String] { throw .overloaded(waitingBytes: 0) }
-
   func size(of file: LogFile) throws(LogFailure) -> Int? { throw .overloaded(waitingBytes: 0) }
-
-  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) { throw .overloaded(waitingBytes: 0) }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
     guard thread.takeSearchStep(), let open = files.opened(file),

@@ -8,13 +8,7 @@ struct DiskReading: LogStorage {
   let files: PartitionFiles
   let memory: AlignedMemory
 
-  func fileNames() throws(LogFailure) -> [String] { try files.fileNames() }
-
   func size(of file: LogFile) throws(LogFailure) -> Int? { try files.size(of: file) }
-
-  func invalidateCache(_ file: LogFile, from position: Int) throws(LogFailure) {
-    try files.invalidateCache(file, from: position)
-  }
 
   func read(_ file: LogFile, at position: Int, into buffer: UnsafeMutableRawBufferPointer) throws(LogFailure) -> Int {
     guard let direct = try files.openForDirectIO(file) else {

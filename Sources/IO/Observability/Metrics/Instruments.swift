@@ -53,13 +53,7 @@ public final class Histogram: @unchecked Sendable {
   /// Adds a duration.
   public func observe(_ duration: Duration) {
     let value = duration.nanoseconds
-    var low = 0
-    var high = bounds.count
-    while low < high {
-      let middle = (low + high) / 2
-      if value <= bounds[middle] { high = middle } else { low = middle + 1 }
-    }
-    counts[low].wrappingAdd(1, ordering: .relaxed)
+    counts[bounds.partitioningIndex { value <= $0 }].wrappingAdd(1, ordering: .relaxed)
     total.wrappingAdd(UInt(clamping: value), ordering: .relaxed)
   }
 

@@ -128,16 +128,9 @@ extension Result where Success == Response<ByteSlice>, Failure == Status {
             message: message, initialMetadata: response.initialMetadata, trailers: response.trailers,
             wasCompressed: response.wasCompressed))
       } catch {
-        return .failure(.unreadableAnswer(error))
+        return .failure(Status(unreadable: error))
       }
     case .failure(let status): return .failure(status)
     }
-  }
-}
-
-extension Status {
-  @usableFromInline
-  static func unreadableAnswer(_ error: MessageError) -> Status {
-    Status(.internal, "the answer cannot be read: \(error)")
   }
 }

@@ -120,7 +120,7 @@ struct MessageAssembler {
     larger.base.copyMemory(from: beginning.base, byteCount: filled)
     MessageMemory.shared.charge(larger, filled)
     // Pool and allocator would keep tens of megabytes in sizes that only a burst needs.
-    if capacity >= Self.releasedBytesMin { MessageMemory.releasePages(of: beginning) }
+    if capacity >= Self.releasedBytesMin { MessageMemory.releasePages(at: beginning.base, count: beginning.capacity) }
     (storage, capacity) = (larger, bytes)
   }
 
@@ -146,7 +146,7 @@ struct MessageAssembler {
   private mutating func countedStorage(_ bytes: Int) -> ByteStorage {
     let memory = MessageMemory.shared.storage(for: bytes)
     guard bytes == length else { return memory }
-    if MemoryBudget.announced.pressure >= .high { MessageMemory.releasePages(of: memory) }
+    if MemoryBudget.announced.pressure >= .high { MessageMemory.releasePages(at: memory.base, count: memory.capacity) }
     announcedBytes = length
     MemoryBudget.announced.add(length)
     return memory

@@ -79,12 +79,12 @@ final class MessageMemory: Sendable {
     }
   }
 
-  /// Gives the pages of unused `storage` back to the system until they are written to.
-  static func releasePages(of storage: ByteStorage) {
+  /// Gives the whole pages within unused memory back to the system until they are written to.
+  static func releasePages(at base: UnsafeMutableRawPointer, count: Int) {
     let size = Int(getpagesize())
-    let skipped = -Int(bitPattern: storage.base) & (size - 1)
-    let count = (storage.capacity - skipped) / size * size
-    if count > 0 { madvise(storage.base + skipped, count, MADV_DONTNEED) }
+    let skipped = -Int(bitPattern: base) & (size - 1)
+    let wholeBytes = (count - skipped) / size * size
+    if wholeBytes > 0 { madvise(base + skipped, wholeBytes, MADV_DONTNEED) }
   }
 
   /// Charges another `bytes` of `storage` to the budget as they arrive.

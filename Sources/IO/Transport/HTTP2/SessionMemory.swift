@@ -80,16 +80,10 @@ final class SessionMemory {
     }
     let head = memory.bindMemory(to: Head.self, capacity: 1)
     head.initialize(to: Head(list: list))
-    if count >= frameBytesMin { release(UnsafeMutableRawPointer(head + 1), count) }
+    // nghttp2 makes room for the largest DATA frame, but their contents never pass through it. Pages that an earlier
+    // user of the block has touched would stay for as long as the connection does.
+    if count >= frameBytesMin { MessageMemory.releasePages(at: head + 1, count: count) }
     return UnsafeMutableRawPointer(head + 1)
-  }
-
-  /// nghttp2 makes room for the largest DATA frame, but their contents never pass through it. Pages that an earlier user
-  /// of the block has touched would stay for as long as the connection does.
-  private static func release(_ piece: UnsafeMutableRawPointer, _ count: Int) {
-    let pageBytes = Int(getpagesize())
-    let skipped = -Int(bitPattern: piece) & (pageBytes - 1)
-    madvise(piece + skipped, (count - skipped) & -pageBytes, MADV_DONTNEED)
   }
 
   private static func giveBack(_ piece: UnsafeMutableRawPointer?, _ opaque: UnsafeMutableRawPointer?) {

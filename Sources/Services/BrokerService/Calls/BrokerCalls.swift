@@ -171,6 +171,8 @@ extension BrokerCalls {
 }
 
 extension Refusal {
+  static var stopping: Refusal { Refusal(.shuttingDown, "this broker is stopping") }
+
   /// Turns any error into a refusal for the caller.
   init(_ error: any Error) {
     switch error {

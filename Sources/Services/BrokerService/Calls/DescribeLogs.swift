@@ -169,7 +169,7 @@ extension BrokerLane {
 }
 
 extension NewswireV1.SegmentDescription {
-  fileprivate init(_ segment: PartitionLog.SegmentSummary) {
+  fileprivate init(_ segment: SegmentSummary) {
     self.init(
       baseOffset: segment.offsets.lowerBound.rawValue, endOffset: segment.offsets.upperBound.rawValue,
       sizeBytes: Int64(segment.sizeInBytes), maxTimestampMs: segment.newest?.rawValue ?? 0, active: segment.isActive)

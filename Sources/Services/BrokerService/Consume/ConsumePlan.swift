@@ -15,7 +15,7 @@ struct ConsumePlan: Sendable {
   }
 
   private static let partitionsMax = 10_000
-  private static let bytesRange = 1...3_670_016
+  private static let bytesLimit = 3_670_016
   private static let bytesDefault = 1 << 20
   /// The approximate maximum size of a response while memory is short.
   private static let bytesMaxWhenShort = 64 << 10
@@ -66,7 +66,7 @@ struct ConsumePlan: Sendable {
 
   static func bytesMax(_ wanted: Int32) throws(Refusal) -> Int {
     guard wanted >= 0 else { throw Refusal(.invalidRequest, "max_bytes is \(wanted)", field: "max_bytes") }
-    return wanted == 0 ? bytesDefault : min(Int(wanted), bytesRange.upperBound)
+    return wanted == 0 ? bytesDefault : min(Int(wanted), bytesLimit)
   }
 
   /// Refuses a request that names no partition, or too many.

@@ -42,7 +42,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     lane = calls.lanes.here(call.loop)
     calls.metrics.consumeCalls.add()
     ending = lane.whenStopping { [weak self] in
-      self?.finish(Status(Refusal(.shuttingDown, "this broker is stopping"), node: calls.nodeName))
+      self?.finish(Status(Refusal.stopping, node: calls.nodeName))
     }
   }
 
@@ -51,7 +51,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
     guard !hasBegun else { return finish(.secondRequest) }
     hasBegun = true
     do throws(Refusal) {
-      if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
+      if lane.isStopping { throw Refusal.stopping }
       let plan = try ConsumePlan(request, lane.image)
       share = try calls.budget.admit(plan.partitions.count + plan.missing.count, .reader, of: call.context)
       guard plan.partitions.count > Self.openedAtOnceMax else { return open(plan) }

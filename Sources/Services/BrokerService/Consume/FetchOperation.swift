@@ -67,7 +67,7 @@ final class FetchOperation: CursorOwner {
   func start(_ request: NewswireV1.FetchRequest) {
     calls.metrics.fetchRequests.add()
     do throws(Refusal) {
-      if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
+      if lane.isStopping { throw Refusal.stopping }
       try begin(request)
     } catch {
       call.fail(Status(error, node: calls.nodeName))
@@ -106,7 +106,7 @@ final class FetchOperation: CursorOwner {
     ending = lane.whenStopping { [weak self] in
       self?.turns.giveUpOrder()
       self?.endWait()
-      self?.giveUpSilent(Refusal(.shuttingDown, "this broker is stopping"))
+      self?.giveUpSilent(.stopping)
     }
     openCursors()
   }

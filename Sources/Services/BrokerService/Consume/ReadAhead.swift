@@ -13,7 +13,7 @@ final class ReadAhead {
 
   /// Beyond this, decoded records are dropped for callers that have been idle for `patience`.
   private static let bytesUsual = 16 << 20
-  /// Beyond this, all but the latest do.
+  /// Beyond this, the oldest are dropped, however recently they were asked for.
   private static let bytesMax = 32 << 20
   /// Enough for an answer of the usual size.
   private static let roomMin = 2 << 20

@@ -232,7 +232,7 @@ final class BrokerLane {
 
   /// The replica of `place`. Throws if it is not on this broker or not ready yet.
   func partition(_ place: TopicPartition) throws(Refusal) -> LocalPartition {
-    if isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
+    if isStopping { throw Refusal.stopping }
     if let partition = partitions[place] { return partition }
     if let failure = failures[place] { throw failure }
     throw Refusal(.leaderNotAvailable, "partition \(place.partition) is not ready on this broker")

@@ -289,7 +289,7 @@ final class ProduceOperation {
   // MARK: Checks
 
   private func check(_ request: NewswireV1.ProduceRequest) throws(Refusal) -> ResolvedTopic {
-    if lane.isStopping { throw Refusal(.shuttingDown, "this broker is stopping") }
+    if lane.isStopping { throw Refusal.stopping }
     let topic = try lane.topic(called: request.topic, id: request.topicID)
     if topic.isInternal, context?.callingNode == nil {
       throw Refusal(.permissionDenied, "\"\(topic.name)\" is internal: only the cluster's nodes write to it")
@@ -458,7 +458,7 @@ final class ProduceOperation {
       part.operation.deadline = max(part.operation.deadline, start + first.patience)
     }
     guard stream.isOver || first.lane.isStopping else { return first.forward(parts) }
-    for part in parts { part.operation.refused(part.index, Refusal(.shuttingDown, "this broker is stopping")) }
+    for part in parts { part.operation.refused(part.index, .stopping) }
   }
 
   /// Forwards parts, the first of which is this request's, to their partition's leader, waiting for one if necessary.

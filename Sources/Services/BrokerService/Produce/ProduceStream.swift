@@ -232,7 +232,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
   private func finishIfDone() {
     guard callerIsDone || lane.isStopping, unansweredCount == 0, !isOver else { return }
     close()
-    call.finish(callerIsDone ? .ok : Status(Refusal(.shuttingDown, "this broker is stopping"), node: calls.nodeName))
+    call.finish(callerIsDone ? .ok : Status(Refusal.stopping, node: calls.nodeName))
   }
 
   private func close() {

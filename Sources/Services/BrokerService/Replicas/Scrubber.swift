@@ -37,7 +37,7 @@ final class Scrubber {
   /// A part found to be damaged, until a second read confirms it.
   private var suspect: SegmentCheck?
   private var isStopped = false
-  /// The lane's total of written bytes when the last part was read.
+  /// The broker's total of written bytes when the last part was read.
   private var writtenBytes = 0
   /// The progress for each replica.
   private var runs = PartitionMap<ScrubRun>()
@@ -47,7 +47,7 @@ final class Scrubber {
   private static let passedMax = 256
   /// The maximum number of segments whose indexes are checked for one request.
   private static let outOfTurnMax = 1000
-  /// The factor by which scrubbing slows down while the lane is being written to.
+  /// The factor by which scrubbing slows down while the broker is being written to.
   private static let patience = 8
   /// The pause between two replicas: longer if there are thousands, which should not keep an idle broker busy.
   private var replicaPause: Duration {

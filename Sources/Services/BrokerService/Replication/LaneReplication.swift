@@ -124,14 +124,14 @@ final class LaneReplication: DeferredWork {
     for link in links.values { link.shut() }
     links = [:]
     leaders = PartitionMap()
-    for feeder in feeders.values { feeder.outlet.end(Refusal(.shuttingDown, "this broker is stopping")) }
+    for feeder in feeders.values { feeder.outlet.end(.stopping) }
   }
 
   // MARK: Replicas that lead
 
   /// Called when a follower's stream has begun.
   func followerCame(_ outlet: FollowerOutlet) {
-    guard !isClosed else { return outlet.end(Refusal(.shuttingDown, "this broker is stopping")) }
+    guard !isClosed else { return outlet.end(.stopping) }
     feedersCount += 1
     feeders[ObjectIdentifier(outlet)] = FollowerFeeder(outlet, number: feedersCount, on: lane, settings.catchUp)
   }

@@ -91,7 +91,7 @@ extension GroupCalls {
   /// The refusal of one group, so that the others' results are not lost. Throws if the caller is no longer waiting.
   private func refusal(_ error: any Error) throws -> Refusal {
     if error is CancellationError { throw error }
-    if let refusal = (error as? Refusal) ?? (error as? Status)?.refusal { return refusal }
+    if let refusal = Refusal(within: error) { return refusal }
     return Refusal(.coordinatorNotAvailable, "the group's coordinator has not answered: \(error)")
   }
 

@@ -76,7 +76,7 @@ public final class Membership: Sendable {
   private let view: MetadataView
   private let logger: Logger
   /// Called with each new registration, before the first heartbeat.
-  private let granted: @Sendable (MembershipGrant) async throws -> Void
+  private let granted: @Sendable (MembershipGrant) throws -> Void
   private let activityChanged: @Sendable (Bool) -> Void
   private let state = Mutex(State())
   /// Rings when a heartbeat is wanted early.
@@ -89,7 +89,7 @@ public final class Membership: Sendable {
   /// Creates a membership. `run` starts it.
   public init(
     calls: any MembershipCalls, view: MetadataView, logger: Logger,
-    granted: @escaping @Sendable (MembershipGrant) async throws -> Void,
+    granted: @escaping @Sendable (MembershipGrant) throws -> Void,
     activityChanged: @escaping @Sendable (Bool) -> Void
   ) {
     self.calls = calls
@@ -113,7 +113,7 @@ public final class Membership: Sendable {
       do {
         let grant = try await calls.register()
         if exchange(&isStranded, with: false) { activityChanged(false) }
-        try await granted(grant)
+        try granted(grant)
         state.withLock { $0.grant = grant }
         logger.info("registered", ["epoch": .init(grant.epoch)])
         try await keepAlive(grant)

@@ -23,7 +23,7 @@ struct NodeMetrics: Sendable {
     metrics.addProcessMetrics()
     metrics.observe(
       GaugeDescription("newswire_build_info", "Always 1; the label is the program's version.", labels: ["version"]),
-      NodeProcess.version, read: { 1 })
+      newswireVersion, read: { 1 })
     metrics.observe(
       GaugeDescription("newswire_ready", "1 if the node is ready to serve, otherwise 0."),
       read: { health.isServing("") == true ? 1 : 0 })

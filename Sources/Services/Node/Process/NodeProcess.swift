@@ -9,9 +9,6 @@ internal import Transport
 
 /// Runs a service from its command line to its exit status.
 public struct NodeProcess: Sendable {
-  /// The version shared by all Newswire programs.
-  public static let version = "0.1.0"
-
   private let kind: NodeKind
   /// Every configuration key of the service.
   public let table: ConfigurationTable
@@ -61,7 +58,7 @@ public struct NodeProcess: Sendable {
       try checkValues(of: configuration)
       return arguments.contains(check) ? 0 : await serve(configuration)
     }
-    return await Program(command, version: Self.version).runMain()
+    return await Program(command, version: newswireVersion).runMain()
   }
 
   private func checkValues(of configuration: Configuration) throws(ConfigurationError) {

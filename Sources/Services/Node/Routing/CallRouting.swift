@@ -133,8 +133,7 @@ public struct CallRouting: Sendable {
 
   /// True for errors that a change of leader or owner can resolve.
   @Sendable public static func isResolvedByFailover(_ error: any Error) -> Bool {
-    let refusal = (error as? Refusal) ?? (error as? Status)?.refusal
-    guard let refusal else { return (error as? Status)?.code == .unavailable }
+    guard let refusal = Refusal(within: error) else { return (error as? Status)?.code == .unavailable }
     switch refusal.reason {
     case .notLeader, .leaderNotAvailable, .notGroupCoordinator, .coordinatorNotAvailable, .brokerNotAvailable,
       .shuttingDown, .unknownLeaderEpoch:
@@ -147,7 +146,7 @@ public struct CallRouting: Sendable {
   public static func leavesOutcomeUnknown(_ status: Status) -> Bool { status.refusal == nil && !status.isUnprocessed }
 
   private static func isDueToStaleMetadata(_ error: any Error) -> Bool {
-    ((error as? Refusal) ?? (error as? Status)?.refusal)?.reason.suggestsStaleMetadata == true
+    Refusal(within: error)?.reason.suggestsStaleMetadata == true
   }
 
   /// The options for forwarding a call, which name the original caller.
@@ -173,6 +172,14 @@ private func firstOf<R: Sendable>(
       if let first { return first }
     }
     throw CancellationError()
+  }
+}
+
+extension Refusal {
+  /// The refusal that `error` is, or that it has brought from another node; nil for any other failure.
+  public init?(within error: any Error) {
+    guard let refusal = (error as? Refusal) ?? (error as? Status)?.refusal else { return nil }
+    self = refusal
   }
 }
 

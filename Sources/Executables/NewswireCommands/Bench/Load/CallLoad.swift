@@ -58,11 +58,11 @@ final class CallLoad<Request: Message, Answer: Message> {
 
   /// Wakes the load whenever a call is due.
   private static func wake(_ load: LoopBound<CallLoad>, _ plan: CallPlan, _ pace: Pace?) async throws {
-    guard let pace, let rate = plan.rate else { return }
+    guard let pace else { return }
     let thread = try EventLoop(name: "pace")
     thread.start()
     defer { thread.stop() }
-    let steps = PacedThread(thread: thread, pace: pace, end: plan.end, perStep: max(1, Int64(rate / 5)))
+    let steps = PacedThread(thread: thread, pace: pace, end: plan.end)
     try await steps.run(plan.calls) { _ in
       load.execute { $0.callWhatIsDue() }
       return true

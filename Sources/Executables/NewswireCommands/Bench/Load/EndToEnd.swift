@@ -64,7 +64,7 @@ struct EndToEnd: Sendable {
       return ProducerRecord(topic: topic.name, key: key, value: value)
     }
     let sending = PacedThread(
-      thread: thread, pace: pace, end: pace.due(total) + Self.patience, perStep: max(1, Int64(rate / 5)))
+      thread: thread, pace: pace, end: pace.due(total) + Self.patience)
     let sent = try await sending.run(total) { number in
       if number == options.warmUp {
         recorder.begin()

@@ -87,7 +87,7 @@ final class Load: Sendable {
     for (place, worker) in workers.enumerated() {
       worker.begin(Pace(rate: rate / Double(count), began: pace.due(Int64(place))))
     }
-    let steps = PacedThread(thread: thread, pace: pace, end: end, perStep: max(1, Int64(rate / 5)))
+    let steps = PacedThread(thread: thread, pace: pace, end: end)
     let sent = try await steps.run(records) { [workers] number in
       try workers[Int(number % count)].handOver(number / count)
     } otherwise: { [workers] number in

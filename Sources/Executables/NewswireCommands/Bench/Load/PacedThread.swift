@@ -6,9 +6,9 @@ struct PacedThread: Sendable {
   let thread: EventLoop
   let pace: Pace
   /// The time after which no more records are processed.
-  var end = Instant(.max)
-  /// The number of records between checks for cancellation.
-  let perStep: Int64
+  let end: Instant
+  /// The time between checks for cancellation.
+  private static let step = Duration.milliseconds(200)
   /// A rate may be far beyond what the thread can do, and the time must not run out unnoticed.
   private static let perStepMax: Int64 = 10_000
 
@@ -19,10 +19,11 @@ struct PacedThread: Sendable {
     _ records: Int64, body: @escaping @Sendable (Int64) throws -> Bool,
     otherwise: @escaping @Sendable (Int64) async throws -> Void
   ) async throws -> Int64 {
+    let perStep = min(max(1, pace.count(dueBefore: pace.began + Self.step)), Self.perStepMax)
     var next: Int64 = 0
     while next < records, monotonicNow() < end {
       try Task.checkCancellation()
-      let end = min(records, next + min(perStep, Self.perStepMax))
+      let end = min(records, next + perStep)
       let start = next
       next = try await LoopBound((), on: thread).run { [pace] _ in
         Pace.reduceTimerSlack()

@@ -121,7 +121,7 @@ struct ProduceForwarding: Sendable {
   }
 
   private func mayRetry(_ error: any Error) -> Bool {
-    let refusal = (error as? Refusal) ?? (error as? Status)?.refusal
+    let refusal = Refusal(within: error)
     // The leader's server ends a call at its deadline, whatever has become of the records.
     let didNotArrive =
       refusal.map { ![.outcomeUnknown, .deadlineExceeded].contains($0.reason) }
