@@ -16,7 +16,7 @@ private struct Log: ReplicaLog {
 private struct Host: DiskInventory {
   var held: Set<UUID128> = []
   var damage: ReplicaDamage?
-  private var roster: ReplicaRoster<Log>
+  private(set) var roster: ReplicaRoster<Log>
 
   /// Each copy reaches further than the one before.
   init(copiesIn folders: UUID128...) {

@@ -12,7 +12,8 @@ struct MapInTasksTests {
 
   @Test("a slow element holds up no other, and only so many run at a time")
   func atOnce() async {
-    let (running, ended) = (Atomic(0), Atomic(0))
+    let running = Atomic(0)
+    let ended = Atomic(0)
     let counts = await Array(0..<50).map(inTasks: 3) { number in
       let count = running.add(1, ordering: .relaxed).newValue
       repeat { await Task.yield() } while number == 0 && ended.load(ordering: .relaxed) < 49

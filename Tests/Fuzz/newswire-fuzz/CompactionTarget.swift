@@ -29,7 +29,7 @@ func fuzzCompaction(_ bytes: UnsafeRawBufferPointer) {
   guard log.lastValues() == before else { fatalError("a key has lost its last value after a start") }
 }
 
-private final class CleaningFolder: CompactionStorage {
+private final class CleaningFolder: CompactionStorage, RecoveryStorage {
   var folder = MemoryFolder()
 
   func fileNames() -> [String] { folder.fileNames() }
