@@ -2,11 +2,14 @@
 
 import os
 import pty
+import re
 import subprocess
 import time
 
+from Harness.cluster import Cluster
 
-def shown_at_a_terminal(command, environment, stdin, stdout, feeder, words):
+
+def shown_at_a_terminal(command, environment, stdin, stdout, feeder=None, words=None):
     """Runs a command whose standard error is a terminal, and returns what was written there.
 
     The process that feeds it is ended once the words have appeared."""
@@ -20,7 +23,7 @@ def shown_at_a_terminal(command, environment, stdin, stdout, feeder, words):
             if not part:
                 break
             shown += part
-            if words in shown:
+            if feeder and words in shown:
                 feeder.terminate()
     except OSError:  # the last process that used the terminal has ended
         pass
@@ -45,6 +48,14 @@ def test_progress_is_shown_at_a_terminal_and_wiped_away(cluster, topic):
     assert status == 0
     assert b"records written" in shown
     assert shown.endswith(b"\r\x1b[K")
+
+
+def test_a_verification_shows_how_far_it_has_come(tmp_path):
+    with Cluster(tmp_path) as own:
+        own.create_topic("wide", 3000)
+        command = [own.binaries / "newswire", "partitions", "verify", "wide"]
+        _, shown = shown_at_a_terminal(command, {**os.environ, **own.settings}, subprocess.DEVNULL, subprocess.DEVNULL)
+    assert re.search(rb"\r[\d ]+ of 3 000 partitions verified, [^\r]+ read\x1b\[K\r\x1b\[K", shown)
 
 
 def test_progress_is_not_shown_to_a_program(newswire, topic):

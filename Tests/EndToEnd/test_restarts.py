@@ -294,6 +294,19 @@ def test_producers_that_begin_together_share_one_block_of_ids(cluster, topic):
     assert 0 < ids_after_a_restart(1)[0] - max(together) <= 1000
 
 
+def test_callers_that_have_given_up_on_a_producer_id_take_no_place_from_others(cluster, topic):
+    def ask(timeout):
+        return cluster.broker().AllocateProducer.future(broker.AllocateProducerRequest(), timeout=timeout)
+
+    cluster.restart("broker-1")
+    produce(cluster, topic, b"v")
+    with hanging(cluster.pid("coordinator-1")):
+        for _ in range(10):
+            assert {call.code() for call in [ask(0.2) for _ in range(500)]} == {grpc.StatusCode.DEADLINE_EXCEEDED}
+        patient = ask(20)
+    assert patient.result().producer_id > 0
+
+
 def test_a_restart_during_a_topics_deletion_keeps_nothing_of_it(tmp_path):
     folder = tmp_path / "cluster/broker-1/data"
     with Cluster(tmp_path / "cluster") as cluster:
