@@ -24,8 +24,8 @@ final class ReplicaList: Sendable {
   /// have ended before they were added.
   func read(with present: [TopicPartition]) throws(LogFailure) {
     let bytes = try SystemCalls.contents("\(folder)/\(Self.name)", bytesMax: Self.bytesMax)
-    let listed = Set(bytes.flatMap { try? Self.decode($0) } ?? [])
-    replicas.withLock { $0 = listed }
+    let listed = bytes.flatMap { try? Self.decode($0) } ?? []
+    replicas.withLock { $0 = Set(listed) }
     // A corrupt copy is repaired.
     writtenCount.store(bytes.map { $0 == Self.encode(listed) } == false ? -1 : listed.count, ordering: .relaxed)
     do throws(LogFailure) { try add(present) } catch {
@@ -55,11 +55,11 @@ final class ReplicaList: Sendable {
   /// Removes a replica. The file follows with the next `add`.
   func remove(_ partition: TopicPartition) { _ = replicas.withLock { $0.remove(partition) } }
 
-  /// For each replica, its topic (16 bytes) and partition (i32, big-endian).
-  private static func encode(_ replicas: Set<TopicPartition>) -> [UInt8] {
+  /// For each replica, its topic (16 bytes) and partition (i32, big-endian), in any order.
+  private static func encode(_ replicas: some Collection<TopicPartition>) -> [UInt8] {
     var body: [UInt8] = []
     body.reserveCapacity(replicas.count * TopicPartition.encodedBytes)
-    for replica in replicas.sorted() { replica.append(to: &body) }
+    for replica in replicas { replica.append(to: &body) }
     return SealedFile.sealTwice(kind: kind, version: 1, body: body)
   }
 
