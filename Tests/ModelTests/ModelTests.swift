@@ -26,11 +26,12 @@ struct ModelTests {
   func uuidForms() throws {
     let id = try #require(UUID128("0f8fad5b-d9cb-469f-a165-70867728950e"))
     #expect(id.description == "0f8fad5b-d9cb-469f-a165-70867728950e")
-    #expect(UUID128(bytes: id.bytes) == id)
+    #expect(UUID128(bytes: id.bytes) == id && UUID128(id.description.uppercased()) == id)
     #expect(UUID128(bytes: id.bytes.dropLast()) == nil)
     for wrong in [
       "", "0f8fad5bd9cb469fa16570867728950e", "0f8fad5b-d9cb-469f-a165-70867728950g",
-      "+f8fad5b-d9cb-469f-a165-70867728950e",
+      "+f8fad5b-d9cb-469f-a165-70867728950e", "0f8fad5-bd9cb-469f-a165-70867728950e",
+      "0f8fad5b0d9cb-469f-a165-70867728950e",
     ] {
       #expect(UUID128(wrong) == nil, "\(wrong)")
     }
