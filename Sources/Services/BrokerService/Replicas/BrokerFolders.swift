@@ -102,30 +102,34 @@ struct BrokerFolders: Sendable {
   func openAll(now: Timestamp, logger: Logger) throws -> [FoundReplica<OpenedLog>] {
     let listed = try all.map { folder in (folder, try folder.partitions()) }
     let found = listed.map(onThreads: Self.recoveriesAtOnce, named: "recover") { folder, places in
-      zip(places, folder.open(places.map { ($0, LogConfiguration()) }, now: now)).map { place, outcome in
-        report(place, folder, outcome, logger)
-        return FoundReplica(place: place, folder: folder.id, outcome: outcome)
-      }
+      let outcomes = folder.open(places.map { ($0, LogConfiguration()) }, now: now)
+      let found = zip(places, outcomes).map { FoundReplica(place: $0, folder: folder.id, outcome: $1) }
+      report(found, in: folder, logger)
+      return found
     }
     return Array(found.joined())
   }
 
-  private func report(
-    _ place: TopicPartition, _ folder: LogFolder, _ outcome: Result<OpenedLog, LogFailure>, _ logger: Logger
-  ) {
-    switch outcome {
-    case .success(let opened) where opened.report.wasClean: break
-    case .success(let opened):
-      logger.info(
-        "log recovered",
-        [
-          "partition": "\(place)", "scanned": .init(opened.report.scannedBytes), "cut": .init(opened.report.cutBytes),
-          "finding": "\(opened.report.finding ?? "")",
-        ])
-    case .failure(let failure):
-      logger.error(
-        "log cannot be opened", ["partition": "\(place)", "folder": "\(folder.path)", "cause": "\(failure)"])
+  /// Logs that are whole share one line. Thousands of lines would make journald drop the errors that follow.
+  private func report(_ found: [FoundReplica<OpenedLog>], in folder: LogFolder, _ logger: Logger) {
+    var (count, scannedBytes) = (0, 0)
+    for replica in found {
+      switch replica.outcome.map(\.report) {
+      case .success(let report) where report.wasClean: break
+      case .success(let report):
+        count += 1
+        scannedBytes += report.scannedBytes
+        guard let finding = report.finding else { break }
+        logger.info(
+          "unfinished write cut off",
+          ["partition": "\(replica.place)", "cut": .init(report.cutBytes), "finding": "\(finding)"])
+      case .failure(let failure):
+        logger.error(
+          "log cannot be opened", ["partition": "\(replica.place)", "folder": "\(folder.path)", "cause": "\(failure)"])
+      }
     }
+    guard count > 0 else { return }
+    logger.info("logs recovered", ["folder": "\(folder.path)", "count": .init(count), "scanned": .init(scannedBytes)])
   }
 }
 
