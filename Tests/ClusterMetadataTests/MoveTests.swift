@@ -412,6 +412,22 @@ struct MoveTests {
     #expect(isOn ? led.contains(1) && led.last == 2 : led.allSatisfy { $0 == 0 })
   }
 
+  @Test("many preferred leaders return in larger steps, up to ten times the usual one")
+  func balancesManyLeaders() throws {
+    var policy = MetadataPolicy()
+    policy.leadersPerBalance = 1
+    var cluster = try Cluster(brokers: 2, policy: policy)
+    try cluster.create("orders", assignments: Array(repeating: [1, 2], count: 48))
+    try cluster.pass(.seconds(5), alive: [2])
+    try cluster.heartbeat(1)
+    for index in Int32(0)..<48 { try join(&cluster, index, isr: ids(1, 2)) }
+    let led = try (0..<4).map { _ in
+      try cluster.pass(.seconds(10), alive: [1, 2])
+      return try cluster.partitions("orders").count { $0.leader == BrokerID(1) }
+    }
+    #expect(led == [10, 19, 26, 31])
+  }
+
   @Test("the next step of balancing comes even if nothing else ever happens")
   func balancesAlone() throws {
     let cluster = try Cluster(brokers: 1)

@@ -105,7 +105,9 @@ extension Draft {
       }
       return canLead(preferred, state)
     }
-    for (place, state) in led.prefix(policy.leadersPerBalance) {
+    // In a rolling restart, thousands must be back before the next broker stops.
+    let count = min(max(policy.leadersPerBalance, led.count / 4), 10 * policy.leadersPerBalance)
+    for (place, state) in led.prefix(count) {
       put(state.after { $0.leader = state.replicas.first?.broker }, at: place)
     }
     return !led.isEmpty

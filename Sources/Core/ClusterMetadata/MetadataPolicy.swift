@@ -24,7 +24,7 @@ public struct MetadataPolicy: Hashable, Sendable {
   public var balances = true
   /// The time between two balancing steps.
   public var balancePause: Duration = .seconds(10)
-  /// The maximum number of leader changes per balancing step.
+  /// The number of leader changes per balancing step. Up to ten times as many if that is at most a quarter of those due.
   public var leadersPerBalance = 100
   /// How many more replicas than another a broker may hold before some are moved; a fifth of its replicas if that is
   /// more.
