@@ -118,7 +118,7 @@ struct ManyLogsTests {
     return stat(path, &status) == 0 ? UInt(status.st_ino) : nil
   }
 
-  @Test("frequent checkpoints alternate between two files, of which closing leaves one")
+  @Test("frequent checkpoints alternate between two files, also when the logs are closed")
   func alternating() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
@@ -135,7 +135,7 @@ struct ManyLogsTests {
     #expect(inode(manifest) == first)
     #expect(try Manifest(decoding: Array(Data(contentsOf: URL(filePath: manifest)))).checkpointOffset == Offset(4))
     for result in await close(logs) { try result.get() }
-    #expect(inode(manifest + ".new") == nil)
+    #expect(inode(manifest + ".new") == first)
   }
 
   /// Begins checkpoints of four logs, while the journal covers too many others for a sync of the whole disk.
@@ -206,6 +206,23 @@ struct ManyLogsTests {
       #expect(try !log.get().report.wasClean)
       #expect(try log.get().logEndOffset == Offset(2))
     }
+  }
+
+  @Test("closed logs are synced at a start only if their process has not ended in order", arguments: [true, false])
+  func openedAfterClosing(hasEnded: Bool) async throws {
+    let bench = try Workbench()
+    let folder = try bench.folder()
+    try folder.begin(UUID128(high: 1, low: 1))
+    try await bench.open(folder, 0).close()
+    if hasEnded { try folder.closedAll() }
+    folder.release()
+    let again = try bench.restarted()
+    defer { again.stop() }
+    let reopened = try again.folder()
+    let syncs = Fault(.none, "\(again.path)*", calls: faulty_sync)
+    let opened = reopened.open([(Workbench.partition(0), LogConfiguration())], now: wallClock())
+    syncs.end()
+    #expect(try opened[0].get().report.wasClean && (syncs.seenCount == 0) == hasEnded)
   }
 
   @Test("the first writes to hundreds of logs after a start share their syncs")

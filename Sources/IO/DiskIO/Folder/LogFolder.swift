@@ -332,8 +332,11 @@ public final class LogFolder: Sendable {
       try Recovery(partition: partition, configuration: configuration, now: now)
         .perform(on: OpeningFiles(files: files, leftovers: leftovers))
     }
-    // The killed process may have replaced the manifest without syncing the folder.
-    if !recovered.report.wasClean, leftovers?.areDurable != true { try SystemCalls.syncFolder(files.path) }
+    // The killed process may have replaced the manifest without syncing the folder, also while it closed the log. On
+    // the disk, the file that the next checkpoint overwrites would still be the manifest.
+    if isLeftOpen || !recovered.report.wasClean, leftovers?.areDurable != true {
+      try SystemCalls.syncFolder(files.path)
+    }
     let writer = LogWriter(files: files)
     let log = try recovered.repaired { (effect, generation) throws(LogFailure) in
       writer.performAlone(DiskOperation(effect: effect, generation: generation))

@@ -264,11 +264,11 @@ final class LogWriter: @unchecked Sendable {
 
   /// Puts the new manifest in the old one's place, after a sync of the whole disk. Returns false after a failure.
   ///
-  /// While checkpoints `areFrequent`, the old file is kept for the next one, unless the log is being closed or the
-  /// disk is full.
+  /// While checkpoints `areFrequent`, the old file is kept for the next one, unless the disk is full. That includes
+  /// the last ones: where a file system discards freed blocks at once, each deletion waits for the disk.
   func replaceManifest(_ whole: Result<Void, LogFailure>, areFrequent: Bool) -> Bool {
-    guard case .manifest(let checkpoint, _) = stop?.matter else { return false }
-    let keepsOld = areFrequent && !checkpoint.isClean && files.reserve.isKept
+    guard case .manifest = stop?.matter else { return false }
+    let keepsOld = areFrequent && files.reserve.isKept
     return attemptStep { () throws(LogFailure) in
       try whole.get()
       self.created = nil
