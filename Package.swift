@@ -69,7 +69,7 @@ let io: [Target] = [
   target("Runtime", in: "IO", ["Model", "CUV", "CShims"]),
   target(
     "Transport", in: "IO",
-    ["Model", "Bytes", "Messages", "Runtime", "COpenSSL", "CNghttp2", "CZlib", "CShims"]),
+    ["Model", "Bytes", "Messages", "Runtime", "Certificates", "COpenSSL", "CNghttp2", "CZlib", "CShims"]),
   target("DiskIO", in: "IO", ["Model", "Bytes", "Runtime", "RecordBatch", "SegmentedLog", "CShims"]),
   target("Compression", in: "IO", ["RecordBatch", "CZlib", "CZstd", "CLZ4", "CSnappy"]),
   target("Certificates", in: "IO", ["Model", "COpenSSL", "CShims"]),

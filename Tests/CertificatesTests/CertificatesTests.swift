@@ -16,8 +16,8 @@ private func request(_ text: String, dns: [String] = [], ip: [String] = []) thro
 private func verify(
   _ certificate: [UInt8], under authority: [UInt8], purpose: Int32, host: String? = nil, at time: Int = 0
 ) throws -> Int32 {
-  let authority = try certificates(inPEM: authority, of: "authority")[0]
-  let leaf = try certificates(inPEM: certificate, of: "leaf")[0]
+  let authority = try X509Certificate.all(inPEM: authority, source: "authority")[0]
+  let leaf = try X509Certificate.all(inPEM: certificate, source: "leaf")[0]
   let store = X509_STORE_new()
   defer { X509_STORE_free(store) }
   X509_STORE_add_cert(store, authority.pointer)
@@ -54,12 +54,15 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
   private let node: CertificateAuthority
   private let client: CertificateAuthority
   private let nodePEM: [UInt8]
+  private let clientPEM: [UInt8]
 
   init() throws {
     let files = try CertificateAuthority.make(kind: .node, cluster: "test")
     node = try CertificateAuthority(files, kind: .node)
     nodePEM = files.certificate
-    client = try CertificateAuthority(CertificateAuthority.make(kind: .client, cluster: "test"), kind: .client)
+    let clientFiles = try CertificateAuthority.make(kind: .client, cluster: "test")
+    client = try CertificateAuthority(clientFiles, kind: .client)
+    clientPEM = clientFiles.certificate
   }
 
   @Test("a node's certificate serves and calls, under its names, and says who it is")
@@ -76,8 +79,8 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
     #expect(description.uriNames == ["newswire://test/broker/3"])
     #expect(description.dnsNames == ["b3.example.org"])
     #expect(description.addresses == ["10.0.0.3", "::1"])
-    #expect(description.subject == "O = test, OU = broker, CN = broker-3")
-    #expect(description.issuer == "O = test, OU = node authority, CN = newswire node authority")
+    #expect(description.subject == "CN=broker-3,OU=broker,O=test")
+    #expect(description.issuer == "CN=newswire node authority,OU=node authority,O=test")
     #expect(!description.isAuthority)
     #expect(description.fingerprint.count == 64)
     #expect(description.notBefore.rawValue / 1000 < secondsNow())
@@ -88,10 +91,9 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
   @Test("a client's certificate calls and does not serve")
   func clientCertificate() throws {
     let issued = try client.issue(request("client/alice"))
-    let authority = try client.certificatePEM()
-    #expect(try verify(issued.certificate, under: authority, purpose: X509_PURPOSE_SSL_CLIENT) == 0)
+    #expect(try verify(issued.certificate, under: clientPEM, purpose: X509_PURPOSE_SSL_CLIENT) == 0)
     #expect(
-      try verify(issued.certificate, under: authority, purpose: X509_PURPOSE_SSL_SERVER) == X509_V_ERR_INVALID_PURPOSE)
+      try verify(issued.certificate, under: clientPEM, purpose: X509_PURPOSE_SSL_SERVER) == X509_V_ERR_INVALID_PURPOSE)
   }
 
   @Test("neither authority vouches for what the other issued")
@@ -191,11 +193,19 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
     }
   }
 
+  @Test("a damaged certificate behind a whole one is not passed over")
+  func damagedBundle() throws {
+    let whole = try node.issue(request("broker/3")).certificate
+    #expect(throws: CertificateError("x: the certificate after number 1 is damaged")) {
+      try CertificateDescription.all(inPEM: whole + whole.dropLast(100), source: "x")
+    }
+  }
+
   @Test("files that are missing, mixed up or damaged are named")
   func damaged() throws {
     try withFolder { folder in
       #expect(
-        throws: CertificateError("cannot read \(folder.path)/node-ca.pem: No such file or directory")
+        throws: CertificateError("\(folder.path)/node-ca.pem: cannot be read: No such file or directory")
       ) { try folder.authority(.node) }
       try folder.makeAuthorities(cluster: "test")
       let node = folder.files(of: .node)
@@ -209,9 +219,8 @@ private func files(in folder: CertificateFolder) -> [String: UInt32] {
         CertificateFile.read(client.certificate), to: node.certificate, mode: 0o644, overwriting: true)
       #expect(throws: CertificateError.self) { try folder.authority(.node) }
       try CertificateFile.write(Array("nonsense".utf8), to: node.certificate, mode: 0o644, overwriting: true)
-      #expect(throws: CertificateError("\(node.certificate) holds no certificate in PEM form")) {
-        try folder.authority(.node)
-      }
+      let error = #expect(throws: CertificateError.self) { try folder.authority(.node) }
+      #expect(error?.description.hasPrefix("\(node.certificate): holds no certificate in PEM form") == true)
       #expect(throws: CertificateError.self) {
         try CertificateFile.write([], to: "/nonexistent/x", mode: 0o600, overwriting: false)
       }

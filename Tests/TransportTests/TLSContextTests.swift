@@ -163,7 +163,7 @@ struct TLSContextTests {
     let wrongName = try handshake(server, client, serverName: "elsewhere.example")
     #expect(
       wrongName.clientProblem
-        == "the server's certificate (CN=broker 1) is not for elsewhere.example; its names are: localhost")
+        == "the server's certificate (CN=broker 1) is not for elsewhere.example; its names are: localhost, 127.0.0.1")
     var distrustful = files.client
     distrustful.nodeAuthorityPath = files.folder.write("other-ca.pem", try TestAuthority("other").pem)
     let wrongAuthority = try handshake(server, try TLSContext(.client, distrustful))

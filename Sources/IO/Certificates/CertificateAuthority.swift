@@ -15,24 +15,23 @@ public final class CertificateAuthority: Sendable {
   public let kind: AuthorityKind
   /// The cluster for which it issues certificates.
   public let cluster: String
-  private let certificate: X509Handle
-  private let key: KeyHandle
+  private let certificate: X509Certificate
+  private let key: PrivateKey
 
   /// Opens an authority created by `make`. Throws if the key does not match, or if the authority is of another kind or
   /// has expired.
   public init(_ files: IssuedCertificate, kind: AuthorityKind, source: String = "the authority")
     throws(CertificateError)
   {
-    certificate = try certificates(inPEM: files.certificate, of: source)[0]
-    key = try privateKey(inPEM: files.key, of: "\(source)'s key")
+    certificate = try X509Certificate.all(inPEM: files.certificate, source: source)[0]
+    key = try PrivateKey(inPEM: files.key, source: "\(source)'s key")
     self.kind = kind
-    guard X509_check_private_key(certificate.pointer, key.pointer) == 1 else {
-      ERR_clear_error()
+    guard key.belongs(to: certificate) else {
       throw CertificateError("the key of \(source) belongs to another certificate")
     }
     let description = CertificateDescription(certificate)
-    guard description.isAuthority, description.organizationalUnit == Self.unit(kind),
-      let cluster = description.organization
+    guard description.isAuthority, certificate.subjectPart(NID_organizationalUnitName) == Self.unit(kind),
+      let cluster = certificate.subjectPart(NID_organizationName)
     else { throw CertificateError("\(source) is not a cluster's authority for \(kind)s: \(description.subject)") }
     guard description.notAfter.rawValue / 1000 > secondsNow() else {
       throw CertificateError("\(source) expired at \(description.notAfterText); create a new one")
@@ -61,9 +60,6 @@ public final class CertificateAuthority: Sendable {
       ], issuer: nil)
     return IssuedCertificate(certificate: try pem(try builder.sign(issuer: nil, key: key)), key: try pem(key))
   }
-
-  /// The authority's certificate in PEM format, for others to trust.
-  public func certificatePEM() throws(CertificateError) -> [UInt8] { try pem(certificate) }
 
   /// Generates a key and issues a certificate for it. The name must belong to this authority's cluster and kind.
   public func issue(_ request: CertificateRequest) throws(CertificateError) -> IssuedCertificate {

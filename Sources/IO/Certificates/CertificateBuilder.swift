@@ -5,12 +5,12 @@ import Model
 
 /// Builds and signs a certificate.
 struct CertificateBuilder {
-  private let handle: X509Handle
+  private let handle: X509Certificate
   private var certificate: OpaquePointer { handle.pointer }
 
-  init(subject: [(key: String, value: String)], key: KeyHandle) throws(CertificateError) {
+  init(subject: [(key: String, value: String)], key: PrivateKey) throws(CertificateError) {
     guard let made = X509_new() else { throw .library("no memory for a certificate") }
-    handle = X509Handle(made)
+    handle = X509Certificate(owning: made)
     let name = X509_get_subject_name(certificate)
     var isDone = X509_set_version(certificate, 2) == 1 && X509_set_pubkey(certificate, key.pointer) == 1
     for (key, value) in subject {
@@ -29,7 +29,7 @@ struct CertificateBuilder {
   }
 
   /// Adds extensions in OpenSSL's syntax. `issuer` is nil for a self-signed certificate.
-  func add(_ extensions: [(id: Int32, value: String)], issuer: X509Handle?) throws(CertificateError) {
+  func add(_ extensions: [(id: Int32, value: String)], issuer: X509Certificate?) throws(CertificateError) {
     var context = X509V3_CTX()
     X509V3_set_ctx(&context, issuer?.pointer ?? certificate, certificate, nil, nil, 0)
     context.db = nil
@@ -43,7 +43,7 @@ struct CertificateBuilder {
   }
 
   /// Signs the certificate with the issuer's key, or with its own if `issuer` is nil.
-  func sign(issuer: X509Handle?, key: KeyHandle) throws(CertificateError) -> X509Handle {
+  func sign(issuer: X509Certificate?, key: PrivateKey) throws(CertificateError) -> X509Certificate {
     let issuerName = X509_get_subject_name(issuer?.pointer ?? certificate)
     guard X509_set_issuer_name(certificate, issuerName) == 1, X509_sign(certificate, key.pointer, EVP_sha256()) > 0
     else { throw .library("cannot sign a certificate") }
@@ -62,13 +62,13 @@ struct CertificateBuilder {
 }
 
 /// Generates a private key on the curve P-256.
-func makeKey() throws(CertificateError) -> KeyHandle {
+func makeKey() throws(CertificateError) -> PrivateKey {
   guard let key = shims_certificates_generate_key() else { throw .library("cannot create a key") }
-  return KeyHandle(key)
+  return PrivateKey(owning: key)
 }
 
 /// The certificate in PEM format.
-func pem(_ certificate: X509Handle) throws(CertificateError) -> [UInt8] {
+func pem(_ certificate: X509Certificate) throws(CertificateError) -> [UInt8] {
   let output = try MemoryBIO()
   guard PEM_write_bio_X509(output.pointer, certificate.pointer) == 1 else {
     throw .library("a certificate is too large")
@@ -77,7 +77,7 @@ func pem(_ certificate: X509Handle) throws(CertificateError) -> [UInt8] {
 }
 
 /// The key in PEM format, as unencrypted PKCS #8.
-func pem(_ key: KeyHandle) throws(CertificateError) -> [UInt8] {
+func pem(_ key: PrivateKey) throws(CertificateError) -> [UInt8] {
   let output = try MemoryBIO()
   guard PEM_write_bio_PKCS8PrivateKey(output.pointer, key.pointer, nil, nil, 0, nil, nil) == 1 else {
     throw .library("cannot write a key")

@@ -8,18 +8,22 @@ public enum CertificateFile {
 
   /// Reads a whole file.
   public static func read(_ path: String) throws(CertificateError) -> [UInt8] {
+    func unreadable() -> CertificateError {
+      let reason = String(cString: strerror(errno))
+      return CertificateError("\(path): cannot be read: \(reason)")
+    }
     let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure("read", path) }
+    guard descriptor >= 0 else { throw unreadable() }
     defer { close(descriptor) }
     var contents: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 16 << 10)
     while true {
       let count = Glibc.read(descriptor, &buffer, buffer.count)
       if count < 0, errno == EINTR { continue }
-      guard count >= 0 else { throw failure("read", path) }
+      guard count >= 0 else { throw unreadable() }
       guard count > 0 else { return contents }
       contents += buffer.prefix(count)
-      guard contents.count <= bytesMax else { throw CertificateError("\(path) is too large for certificates") }
+      guard contents.count <= bytesMax else { throw CertificateError("\(path): is too large for a certificate or key") }
     }
   }
 

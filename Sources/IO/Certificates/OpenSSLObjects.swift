@@ -1,19 +1,31 @@
 import COpenSSL
 
-/// An owned OpenSSL certificate. Not modified once it is shared.
-final class X509Handle: @unchecked Sendable {
-  let pointer: OpaquePointer
-
-  init(_ pointer: OpaquePointer) { self.pointer = pointer }
-  deinit { X509_free(pointer) }
-}
-
 /// An owned OpenSSL private key. Never modified.
-final class KeyHandle: @unchecked Sendable {
-  let pointer: OpaquePointer
+package final class PrivateKey: @unchecked Sendable {
+  package let pointer: OpaquePointer
 
-  init(_ pointer: OpaquePointer) { self.pointer = pointer }
+  init(owning pointer: OpaquePointer) { self.pointer = pointer }
+
+  /// Reads the key in a PEM text. Errors begin with `source`.
+  package convenience init(inPEM text: [UInt8], source: String) throws(CertificateError) {
+    let input = try MemoryBIO(text)
+    defer { ERR_clear_error() }
+    guard let key = PEM_read_bio_PrivateKey(input.pointer, nil, refusePassphrase, nil) else {
+      throw CertificateError(
+        String(decoding: text, as: UTF8.self).split { !$0.isLetter }.contains { $0 == "ENCRYPTED" }
+          ? "\(source): the private key is protected by a passphrase; store it without one"
+          : "\(source): holds no private key in PEM form (\"-----BEGIN PRIVATE KEY-----\")")
+    }
+    self.init(owning: key)
+  }
+
   deinit { EVP_PKEY_free(pointer) }
+
+  /// True if `certificate` was issued for this key.
+  package func belongs(to certificate: X509Certificate) -> Bool {
+    defer { ERR_clear_error() }
+    return X509_check_private_key(certificate.pointer, pointer) == 1
+  }
 }
 
 /// A memory buffer that OpenSSL writes to or reads from.
@@ -42,29 +54,8 @@ final class MemoryBIO {
   }
 }
 
-/// The certificates in a PEM text, in order; at least one.
-func certificates(inPEM text: [UInt8], of source: String) throws(CertificateError) -> [X509Handle] {
-  let input = try MemoryBIO(text)
-  var found: [X509Handle] = []
-  while let certificate = PEM_read_bio_X509(input.pointer, nil, refusePassphrase, nil) {
-    found.append(X509Handle(certificate))
-  }
-  ERR_clear_error()
-  guard !found.isEmpty else { throw CertificateError("\(source) holds no certificate in PEM form") }
-  return found
-}
-
-/// The private key in a PEM text.
-func privateKey(inPEM text: [UInt8], of source: String) throws(CertificateError) -> KeyHandle {
-  let input = try MemoryBIO(text)
-  guard let key = PEM_read_bio_PrivateKey(input.pointer, nil, refusePassphrase, nil) else {
-    throw .library("\(source) holds no private key in PEM form without a passphrase")
-  }
-  return KeyHandle(key)
-}
-
 /// Prevents OpenSSL from asking for a passphrase at the terminal.
-private func refusePassphrase(
+func refusePassphrase(
   _ buffer: UnsafeMutablePointer<CChar>?, _ size: Int32, _ isWriting: Int32, _ context: UnsafeMutableRawPointer?
 ) -> Int32 {
   -1

@@ -14,10 +14,7 @@ func fuzzCertificates(_ bytes: UnsafeRawBufferPointer) {
   var parts = Parts(rest)
   do throws(CertificateError) {
     switch number % 4 {
-    case 0:
-      for found in try CertificateDescription.all(inPEM: Array(rest), source: "fuzz") {
-        _ = (found.subject, found.organization, found.organizationalUnit, found.isAuthority, found.notAfterText)
-      }
+    case 0: _ = try CertificateDescription.all(inPEM: Array(rest), source: "fuzz")
     case 1:
       let files = IssuedCertificate(certificate: parts.next(), key: parts.next())
       _ = try CertificateAuthority(files, kind: .node, source: "fuzz")
@@ -52,15 +49,13 @@ private func identify(_ bytes: UnsafeRawBufferPointer) {
   defer { ERR_clear_error() }
   var start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self)
   guard let pointer = d2i_X509(nil, &start, bytes.count) else { return }
-  defer { X509_free(pointer) }
+  let certificate = X509Certificate(owning: pointer)
   let peer = PeerIdentity(
-    uriNames: X509Certificate.alternativeNames(GEN_URI, of: pointer),
-    dnsNames: X509Certificate.alternativeNames(GEN_DNS, of: pointer),
-    commonName: X509Certificate.commonName(of: pointer), authority: .node)
+    uriNames: certificate.uriNames, dnsNames: certificate.dnsNames, commonName: certificate.commonName, authority: .node)
   guard !(peer.uriNames + peer.dnsNames + ["\(peer)"]).contains(where: { $0.utf8.contains(0) }) else {
     fatalError("a name has a NUL")
   }
-  _ = (X509Certificate.subject(of: pointer), X509Certificate.timeProblem(of: pointer))
+  _ = (CertificateDescription(certificate), certificate.timeProblem)
 }
 
 func certificateSeeds() throws -> [[UInt8]] {

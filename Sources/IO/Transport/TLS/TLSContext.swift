@@ -1,5 +1,6 @@
 import COpenSSL
 import CShims
+import Certificates
 import Synchronization
 
 /// The certificates and rules shared by many connections. Supports only TLS 1.3 with ALPN `h2`, without resumption.
@@ -99,10 +100,16 @@ final class LoadedTLSContext: @unchecked Sendable {
     return nil
   }
 
+  private static func read<Value>(
+    _ path: String, _ parse: ([UInt8], String) throws(CertificateError) -> Value
+  ) throws(TLSError) -> Value {
+    do { return try parse(CertificateFile.read(path), path) } catch { throw TLSError(error.description) }
+  }
+
   /// Loads an authority's certificates. At least one must be valid now; expired ones are allowed during a rollover.
   private static func authority(_ path: String) throws(TLSError) -> [X509Certificate] {
-    let certificates = try PEMFile.certificates(path)
-    let problems = certificates.compactMap { X509Certificate.timeProblem(of: $0.pointer) }
+    let certificates = try read(path, X509Certificate.all)
+    let problems = certificates.compactMap(\.timeProblem)
     if problems.count == certificates.count, let problem = problems.first {
       throw TLSError("\(path): the authority's certificate \(problem)")
     }
@@ -153,19 +160,14 @@ final class LoadedTLSContext: @unchecked Sendable {
       return
     }
     guard let keyPath = configuration.keyPath else { throw TLSError("\(path): the private key is not configured") }
-    let chain = try PEMFile.certificates(path)
-    if let problem = X509Certificate.timeProblem(of: chain[0].pointer) {
-      throw TLSError("\(path): the certificate \(problem)")
+    let chain = try Self.read(path, X509Certificate.all)
+    if let problem = chain[0].timeProblem { throw TLSError("\(path): the certificate \(problem)") }
+    let key = try Self.read(keyPath, PrivateKey.init(inPEM:source:))
+    guard key.belongs(to: chain[0]) else {
+      throw TLSError("\(keyPath): the private key does not match the certificate in \(path)")
     }
-    try PEMFile.withPrivateKey(keyPath) { (key) throws(TLSError) in
-      guard X509_check_private_key(chain[0].pointer, key) == 1 else {
-        ERR_clear_error()
-        throw TLSError("\(keyPath): the private key does not match the certificate in \(path)")
-      }
-      guard SSL_CTX_use_certificate(pointer, chain[0].pointer) == 1, SSL_CTX_use_PrivateKey(pointer, key) == 1 else {
-        throw TLSError("\(path): cannot be used: \(TLSErrorQueue.take() ?? "unknown reason")")
-      }
-    }
+    guard SSL_CTX_use_certificate(pointer, chain[0].pointer) == 1, SSL_CTX_use_PrivateKey(pointer, key.pointer) == 1
+    else { throw TLSError("\(path): cannot be used: \(TLSErrorQueue.take() ?? "unknown reason")") }
     for certificate in chain.dropFirst() {
       guard shims_tls_add_chain_certificate(pointer, certificate.pointer) == 1 else {
         throw TLSError("\(path): a certificate of the chain cannot be used")
@@ -181,7 +183,7 @@ final class LoadedTLSContext: @unchecked Sendable {
   private func checkOwnNames(
     _ configuration: TLSConfiguration, _ certificate: X509Certificate, _ path: String
   ) throws(TLSError) {
-    let names = X509Certificate.alternativeNames(GEN_URI, of: certificate.pointer)
+    let names = certificate.uriNames
     if let expected = configuration.ownURI, !names.contains(expected) {
       throw TLSError(
         "\(path): the certificate is that of \(names.first ?? "nobody"), not of \(expected), as this node is configured"
@@ -206,7 +208,7 @@ final class LoadedTLSContext: @unchecked Sendable {
       guard let next = bundled.firstIndex(where: subject.isIssued(by:)) else { break }
       issuers.append(bundled.remove(at: next))
     }
-    let (issuer, authorityPath) = (X509Certificate.issuer(of: chain[0].pointer), configuration.nodeAuthorityPath)
+    let (issuer, authorityPath) = (chain[0].issuer, configuration.nodeAuthorityPath)
     throw TLSError(
       "\(path): the certificate was issued by \(issuer), not by the authority in \(authorityPath), or that has expired")
   }

@@ -3,11 +3,6 @@ import CShims
 
 /// Converts the errors in OpenSSL's thread-specific queue to messages.
 enum TLSErrorQueue {
-  /// True if reading a PEM file stopped because there were no more blocks.
-  static func isEndOfPEM(_ error: UInt) -> Bool {
-    error == 0 || matches(error, library: ERR_LIB_PEM, reason: PEM_R_NO_START_LINE)
-  }
-
   /// Drops what others have left in the queue, which would be blamed on the next operation. Looks first, because OpenSSL
   /// goes through all entries even of an empty queue.
   static func clear() { if ERR_peek_error() != 0 { ERR_clear_error() } }
@@ -45,9 +40,5 @@ enum TLSErrorQueue {
 
   private static func reasonText(_ error: UInt) -> String {
     ERR_reason_error_string(error).map { String(cString: $0) } ?? "TLS error \(error)"
-  }
-
-  private static func matches(_ error: UInt, library: Int32, reason: Int32) -> Bool {
-    shims_tls_error_library(error) == library && shims_tls_error_reason(error) == reason
   }
 }

@@ -1,5 +1,6 @@
 import COpenSSL
 import CShims
+import Certificates
 import Model
 
 /// The TLS state of a connection: the OpenSSL object and the peer's identity. Belongs to the connection's loop.
@@ -42,13 +43,13 @@ final class TLSSession {
 
   /// The peer's identity after the handshake; nil if it presented no certificate or verification failed.
   var peerIdentity: PeerIdentity? {
-    guard SSL_get_verify_result(ssl) == Int(X509_V_OK), let certificate = SSL_get0_peer_certificate(ssl),
+    guard SSL_get_verify_result(ssl) == Int(X509_V_OK), let pointer = SSL_get0_peer_certificate(ssl),
       let chain = SSL_get0_verified_chain(ssl), let authority = context.authority(ofChain: chain)
     else { return nil }
+    let certificate = X509Certificate(retaining: pointer)
     return PeerIdentity(
-      uriNames: X509Certificate.alternativeNames(GEN_URI, of: certificate),
-      dnsNames: X509Certificate.alternativeNames(GEN_DNS, of: certificate),
-      commonName: X509Certificate.commonName(of: certificate), authority: authority)
+      uriNames: certificate.uriNames, dnsNames: certificate.dnsNames, commonName: certificate.commonName,
+      authority: authority)
   }
 
   /// Call before `count` bytes are encrypted. Changes the key for sending if it has been used for long enough.
@@ -79,28 +80,28 @@ final class TLSSession {
       let session = SSL_get_ex_data(OpaquePointer(ssl), 0)
     else { return isGood }
     Unmanaged<TLSSession>.fromOpaque(session).takeUnretainedValue().note(
-      X509_STORE_CTX_get_error(store), X509_STORE_CTX_get_current_cert(store))
+      X509_STORE_CTX_get_error(store), X509_STORE_CTX_get_current_cert(store).map(X509Certificate.init(retaining:)))
     return isGood
   }
 
-  private func note(_ result: Int32, _ certificate: OpaquePointer?) {
+  private func note(_ result: Int32, _ certificate: X509Certificate?) {
     let reason = String(cString: X509_verify_cert_error_string(Int(result)))
     guard let certificate else {
       certificateProblem = "the peer's certificate was refused: \(reason)"
       return
     }
-    let subject = X509Certificate.subject(of: certificate)
+    let subject = certificate.subject
     switch result {
     case X509_V_ERR_CERT_HAS_EXPIRED, X509_V_ERR_CERT_NOT_YET_VALID:
-      let problem = X509Certificate.timeProblem(of: certificate) ?? "is not valid now"
+      let problem = certificate.timeProblem ?? "is not valid now"
       certificateProblem = "the peer's certificate (\(subject)) \(problem)"
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY,
       X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE, X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN,
       X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT, X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      let issuer = X509Certificate.issuer(of: certificate)
+      let issuer = certificate.issuer
       certificateProblem = "the peer's certificate (\(subject)) was issued by \(issuer), which is not trusted here"
     case X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH:
-      let names = X509Certificate.alternativeNames(GEN_DNS, of: certificate)
+      let names = certificate.dnsNames + certificate.addresses
       certificateProblem =
         "the server's certificate (\(subject)) is not for \(serverName ?? "it"); its names are: "
         + (names.isEmpty ? "none" : names.joined(separator: ", "))

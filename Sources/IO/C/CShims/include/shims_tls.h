@@ -34,11 +34,6 @@ static inline int shims_tls_set_server_name(SSL *ssl, const char *name) {
   return SSL_set_tlsext_host_name(ssl, name) == 1;
 }
 
-/// Prints a subject or issuer on one line, most significant part last.
-static inline int shims_tls_print_name(BIO *bio, const X509_NAME *name) {
-  return X509_NAME_print_ex(bio, name, 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB);
-}
-
 static inline int shims_tls_error_library(unsigned long error) { return ERR_GET_LIB(error); }
 static inline int shims_tls_error_reason(unsigned long error) { return ERR_GET_REASON(error); }
 
