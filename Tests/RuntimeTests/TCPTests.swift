@@ -220,19 +220,4 @@ struct TCPTests {
     while reader.events.all.reduce(0, +) < total { try await Task.sleep(for: .milliseconds(10)) }
     #expect(reader.events.all.split(separator: 0).allSatisfy { $0.count <= 2 })
   }
-
-  @Test(
-    "host and port are taken apart, IPv6 in brackets, and nothing else passes",
-    arguments: [
-      ("a:1", "a", 1), ("[::1]:9190", "::1", 9190), ("1.2.3.4:0", "1.2.3.4", 0),
-    ])
-  func splitting(text: String, host: String, port: Int) throws {
-    let parts = try #require(SocketAddress.split(text))
-    #expect(parts == (host, port))
-  }
-
-  @Test("what is no host and port is refused", arguments: ["", "a", ":1", "a:", "a:70000", "::1:9", "a:-1", "a:+1"])
-  func notAddresses(text: String) {
-    #expect(SocketAddress.split(text) == nil)
-  }
 }

@@ -219,7 +219,7 @@ struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
   var port: Int
 
   /// `host:port`, with brackets around an IPv6 address.
-  var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
+  var description: String { HostPort.join(host, port) }
 
   init(host: String, port: Int) {
     self.host = host
@@ -228,17 +228,10 @@ struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
 
   /// Parses `host:port` or `[v6]:port`; nil for anything else.
   init?(_ text: some StringProtocol) {
-    guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]),
-      (1...65535).contains(port)
-    else { return nil }
-    var host = text[..<colon]
-    if host.hasPrefix("["), host.hasSuffix("]") {
-      host = host.dropFirst().dropLast()
-    } else if host.contains(":") {
+    guard let (host, port) = HostPort.split(text), port > 0, host.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else {
       return nil
     }
-    guard !host.isEmpty, host.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else { return nil }
-    self.init(host: String(host), port: port)
+    self.init(host: host, port: port)
   }
 
   /// Parses a comma-separated list of addresses.

@@ -1,5 +1,6 @@
 import CMicrohttpd
 import Glibc
+import Model
 
 /// Why a service's metrics cannot be served.
 public struct MetricsServerError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -42,7 +43,7 @@ public final class MetricsServer: @unchecked Sendable {
     guard let started else {
       pages.release()
       close(socket.descriptor)
-      throw MetricsServerError(description: "the metrics server on \(host):\(port) cannot start")
+      throw MetricsServerError(description: "the metrics server on \(HostPort.join(host, port)) cannot start")
     }
     daemon = started
     self.pages = pages
@@ -107,7 +108,7 @@ private struct ListeningSocket {
     hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
     var found: UnsafeMutablePointer<addrinfo>?
     guard getaddrinfo(host, "\(port)", &hints, &found) == 0, let found else {
-      throw MetricsServerError(description: "\(host):\(port) is not a numeric address and port")
+      throw MetricsServerError(description: "\(HostPort.join(host, port)) is not a numeric address and port")
     }
     defer { freeaddrinfo(found) }
     let descriptor = socket(
@@ -119,7 +120,7 @@ private struct ListeningSocket {
     else {
       let reason = String(cString: strerror(errno))
       if descriptor >= 0 { close(descriptor) }
-      throw MetricsServerError(description: "cannot listen on \(host):\(port) for metrics: \(reason)")
+      throw MetricsServerError(description: "cannot listen on \(HostPort.join(host, port)) for metrics: \(reason)")
     }
     self.descriptor = descriptor
     self.port = port == 0 ? Self.boundPort(of: descriptor) : port

@@ -197,13 +197,13 @@ extension EventLoop {
     completion: @escaping (Result<TCPSocket, RuntimeError>) -> Void
   ) -> ConnectAttempt {
     precondition(isCurrent, "not on loop \(name)")
+    let target = HostPort.join(host, port)
     guard !isEnding else {
-      let attempt = ConnectAttempt(loop: self, target: "\(host):\(port)") { _ in }
-      completion(
-        .failure(RuntimeError(code: UV_ECANCELED.rawValue, operation: "connect to \(host):\(port)")))
+      let attempt = ConnectAttempt(loop: self, target: target) { _ in }
+      completion(.failure(RuntimeError(code: UV_ECANCELED.rawValue, operation: "connect to \(target)")))
       return attempt
     }
-    let attempt = ConnectAttempt(loop: self, target: "\(host):\(port)", completion: completion)
+    let attempt = ConnectAttempt(loop: self, target: target, completion: completion)
     attempt.start(host: host, port: port, timeout: timeout)
     return attempt
   }

@@ -1,6 +1,7 @@
 internal import CShims
 internal import CUV
 internal import Glibc
+internal import Model
 internal import Synchronization
 
 /// An accepted connection that does not belong to a loop yet. Closed on release if it has not been opened.
@@ -64,7 +65,7 @@ public final class Listener {
     self.accept = accept
     reserve = Self.spare()
     descriptor = address.withSockaddr { newswire_listen_tcp($0, $1, backlog) }
-    let bound = numericAddress(descriptor, newswire_local_address).flatMap(SocketAddress.split)
+    let bound = numericAddress(descriptor, newswire_local_address).flatMap(HostPort.split)
     self.address = try SocketAddress(host: bound?.host ?? address.host, port: bound?.port ?? address.port)
     try Runtime.check(descriptor, "listen on \(address)")
     must(uv_poll_init(loop.uv, handle, descriptor), "uv_poll_init")

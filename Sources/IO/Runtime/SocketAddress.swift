@@ -1,5 +1,6 @@
 internal import CUV
 internal import Glibc
+internal import Model
 
 /// A numeric address and port to listen on.
 public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
@@ -17,7 +18,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     isIPv6 = inet_pton(AF_INET6, host, &six) == 1
     guard isIPv6 || inet_pton(AF_INET, host, &four) == 1, (0...65535).contains(port) else {
       throw RuntimeError(
-        code: UV_EINVAL.rawValue, operation: "address \(host):\(port)",
+        code: UV_EINVAL.rawValue, operation: "address \(HostPort.join(host, port))",
         message: "a numeric IPv4 or IPv6 address and a port from 0 to 65535 are needed")
     }
     self.host = host
@@ -25,22 +26,7 @@ public struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// `host:port`, with brackets around an IPv6 address.
-  public var description: String { isIPv6 ? "[\(host)]:\(port)" : "\(host):\(port)" }
-
-  /// Splits `host:port` or `[v6]:port`. The host need not be numeric. Nil if there is no valid port.
-  public static func split(_ text: String) -> (host: String, port: Int)? {
-    guard let colon = text.lastIndex(of: ":") else { return nil }
-    let digits = text[text.index(after: colon)...]
-    guard !digits.isEmpty, digits.utf8.allSatisfy({ (48...57).contains($0) }), let port = Int(digits), port <= 65535
-    else { return nil }
-    var host = text[..<colon]
-    if host.hasPrefix("["), host.hasSuffix("]") {
-      host = host.dropFirst().dropLast()
-    } else if host.contains(":") {
-      return nil
-    }
-    return host.isEmpty ? nil : (String(host), port)
-  }
+  public var description: String { HostPort.join(host, port) }
 
   /// Calls `body` with the address as a C structure.
   func withSockaddr<R>(_ body: (UnsafePointer<sockaddr>, Int) -> R) -> R {

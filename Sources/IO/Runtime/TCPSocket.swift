@@ -183,8 +183,7 @@ func numericAddress(
   var port: Int32 = 0
   var host = [CChar](repeating: 0, count: 64)
   guard ask(descriptor, &host, host.count, &port) == 0 else { return nil }
-  let text = host.withUnsafeBufferPointer { String(cString: $0.baseAddress!) }
-  return text.contains(":") ? "[\(text)]:\(port)" : "\(text):\(port)"
+  return HostPort.join(host.withUnsafeBufferPointer { String(cString: $0.baseAddress!) }, port)
 }
 
 @inline(__always)

@@ -210,7 +210,7 @@ extension Draft {
   }
 
   static func address(_ listeners: [ListenerAddress]) -> [String: String] {
-    listeners.first.map { ["address": "\($0.host):\($0.port)"] } ?? [:]
+    listeners.first.map { ["address": $0.endpoint] } ?? [:]
   }
 }
 

@@ -15,6 +15,9 @@ public struct ListenerAddress: Hashable, Sendable {
     self.host = host
     self.port = port
   }
+
+  /// What a client connects to: `host:port`, with brackets around an IPv6 address.
+  public var endpoint: String { HostPort.join(host, port) }
 }
 
 /// A broker process's description of itself when it registered.

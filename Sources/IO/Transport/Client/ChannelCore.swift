@@ -278,9 +278,7 @@ final class ChannelCore {
     }
   }
 
-  private static func text(_ address: (host: String, port: Int)) -> String {
-    address.host.contains(":") ? "[\(address.host)]:\(address.port)" : "\(address.host):\(address.port)"
-  }
+  private static func text(_ address: (host: String, port: Int)) -> String { HostPort.join(address.host, address.port) }
 }
 
 // MARK: - Connection events

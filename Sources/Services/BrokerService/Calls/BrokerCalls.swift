@@ -128,7 +128,7 @@ extension BrokerCalls {
     let refusal = Refusal(
       .notLeader, "broker \(leader) leads \(name), not broker \(id)",
       metadata: [
-        "leader_id": "\(leader)", "leader_address": "\(address.host):\(address.port)",
+        "leader_id": "\(leader)", "leader_address": address.endpoint,
         "leader_epoch": "\(state.leaderEpoch)", "topic_id": "\(topic)",
       ])
     return .elsewhere(node: "broker/\(leader)", address: own, refusal: refusal)
@@ -165,7 +165,7 @@ extension BrokerCalls {
     guard near != id else { return .here }
     let refusal = Refusal(
       .notLeader, "broker \(near) holds \(name) in rack \"\(rack)\", not broker \(id)",
-      metadata: ["replica_id": "\(near)", "replica_address": "\(address.host):\(address.port)"])
+      metadata: ["replica_id": "\(near)", "replica_address": address.endpoint])
     return .elsewhere(node: "broker/\(near)", address: own, refusal: refusal)
   }
 }

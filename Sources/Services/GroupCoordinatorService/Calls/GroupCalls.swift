@@ -115,7 +115,7 @@ struct GroupCalls: Sendable {
     else { return .nobody(Refusal(.coordinatorNotAvailable, "group coordinator \(id) has no address")) }
     let refusal = Refusal(
       .notGroupCoordinator, "group \"\(group)\" belongs to group coordinator \(id)",
-      metadata: ["group_coordinator_id": "\(id)", "address": "\(address.host):\(address.port)"])
+      metadata: ["group_coordinator_id": "\(id)", "address": address.endpoint])
     return .elsewhere(node: "group-coordinator/\(id)", address: internalAddress, refusal: refusal)
   }
 
