@@ -149,3 +149,13 @@ def test_a_call_at_the_wrong_service_is_unimplemented(cluster, role, service):
     with pytest.raises(grpc.RpcError) as caught:
         cluster.channel(role).unary_unary(f"/{service}/Anything")(b"", timeout=5)
     assert caught.value.code() == grpc.StatusCode.UNIMPLEMENTED
+
+
+def test_reflection_keeps_no_large_requests(cluster):
+    """They would wait in no budget, sixteen for each call, while their caller reads no answers."""
+    pb2, pb2_grpc = protos.reflection("v1")
+    stub = pb2_grpc.ServerReflectionStub(cluster.channel("broker"))
+    with pytest.raises(grpc.RpcError) as refused:
+        next(stub.ServerReflectionInfo(iter([pb2.ServerReflectionRequest(host="h" * 2000)]), timeout=10))
+    assert refused.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED
+    assert "this method takes at most 1024" in refused.value.details()

@@ -137,7 +137,7 @@ actor LocalCluster {
 
   func untilServing() async throws {
     try await until("every node serves") { [nodes] in
-      nodes.values.allSatisfy { $0.node.environment.health.isServing("") == true }
+      nodes.values.allSatisfy { $0.node.environment.health.isServing }
     }
     try await until("every shard of groups has an owner everywhere") { [nodes] in
       nodes.values.allSatisfy { entry in

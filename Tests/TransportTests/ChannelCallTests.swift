@@ -189,15 +189,15 @@ struct ChannelCallTests {
   func slowServer() async throws {
     let gate = Signal<Void>()
     let server = try await ClearServer(options: { $0.streamWindowBytes = 256 << 10 }) { router in
-      router.clientStreaming(Echo.upload) { requests, _ in
+      router.bidirectional(Echo.both, requestBytesMax: .max) { requests, writer, _ in
         try await gate.next()
         var count = 0
         for try await _ in requests { count += 1 }
-        return Parcel(typeURL: "\(count)")
+        try await writer.write(Parcel(typeURL: "\(count)"))
       }
     }
     let channel = client.channel([server.address.port])
-    let stream = channel.stream(Echo.upload)
+    let stream = channel.stream(Echo.both)
     let sent = Counter()
     let sender = Task {
       for _ in 0..<400 {
@@ -247,7 +247,7 @@ struct ChannelCallTests {
     let begun = Signal<Void>()
     let ended = Signal<Bool>()
     let server = try await ClearServer { router in
-      router.bidirectional(Echo.both) { requests, writer, _ in
+      router.bidirectional(Echo.both, requestBytesMax: .max) { requests, writer, _ in
         begun.send()
         do {
           for try await _ in requests {}
@@ -301,7 +301,7 @@ struct ChannelCallTests {
   @Test("callback streams hear headers, messages in order and the end")
   func callbacks() async throws {
     let server = try await ClearServer { router in
-      router.bidirectional(Echo.both) { requests, writer, _ in
+      router.bidirectional(Echo.both, requestBytesMax: .max) { requests, writer, _ in
         for try await request in requests { try await writer.write(request) }
       }
     }

@@ -81,15 +81,8 @@ struct ServerTests {
         async: { question, writer, _ in
           for number in 0..<question.service.utf8.count { try await writer.write(Answer(number)) }
         })
-      router.clientStreaming(
-        TestMethods.clientStreaming,
-        async: { questions, _ in
-          var sum = 0
-          for try await question in questions { sum += question.service.utf8.count }
-          return Answer(sum)
-        })
       router.bidirectional(
-        TestMethods.bidirectional,
+        TestMethods.bidirectional, requestBytesMax: 100,
         async: { questions, writer, _ in
           for try await question in questions { try await writer.write(Answer(question.service.utf8.count)) }
         })
@@ -101,11 +94,6 @@ struct ServerTests {
     var numbers: [Int] = []
     for try await answer in down { numbers.append(answer.number) }
     #expect(numbers == [0, 1, 2, 3, 4])
-
-    let up = channel.stream(TestMethods.clientStreaming)
-    for _ in 0..<100 { try await up.send(Question(service: "ab")) }
-    up.finishSending()
-    #expect(try await up.next()?.number == 200)
 
     let both = channel.stream(TestMethods.bidirectional)
     for length in 0..<50 {

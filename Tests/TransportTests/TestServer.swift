@@ -14,7 +14,6 @@ typealias Answer = GrpcHealthV1.HealthCheckResponse
 enum TestMethods {
   static let unary = Method<Question, Answer>(path: "/test.Test/Unary", kind: .unary)
   static let serverStreaming = Method<Question, Answer>(path: "/test.Test/ServerStreaming", kind: .serverStreaming)
-  static let clientStreaming = Method<Question, Answer>(path: "/test.Test/ClientStreaming", kind: .clientStreaming)
   static let bidirectional = Method<Question, Answer>(path: "/test.Test/Bidirectional", kind: .bidirectional)
 }
 

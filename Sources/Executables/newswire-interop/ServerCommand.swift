@@ -47,7 +47,7 @@ enum ServerCommand {
     let host = host.value(in: arguments) ?? "0.0.0.0"
     let address = try await server.listen(
       try SocketAddress(host: host, port: port.value(in: arguments) ?? 0))
-    health.setAll(serving: true)
+    health.set(serving: true)
     await stopAsked(group.loops[0]) {
       print("listening on \(address.port)")
       fflush(nil)

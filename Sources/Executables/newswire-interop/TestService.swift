@@ -23,11 +23,11 @@ enum TestService {
       echoMetadata(context)
       try await answer(request, writer)
     }
-    router.bidirectional(GrpcTesting.TestService.fullDuplexCall) { requests, writer, context in
+    router.bidirectional(GrpcTesting.TestService.fullDuplexCall, requestBytesMax: .max) { requests, writer, context in
       echoMetadata(context)
       for try await request in requests { try await answer(request, writer) }
     }
-    router.bidirectional(GrpcTesting.TestService.halfDuplexCall) { requests, writer, context in
+    router.bidirectional(GrpcTesting.TestService.halfDuplexCall, requestBytesMax: .max) { requests, writer, context in
       echoMetadata(context)
       var all: [GrpcTesting.StreamingOutputCallRequest] = []
       for try await request in requests { all.append(request) }

@@ -112,7 +112,7 @@ public final class BrokerNode: NodeService {
         producerIDs.registered(grant.epoch)
         directory.execute { $0.handle(.registered(BrokerEpoch(grant.epoch))) }
       },
-      activityChanged: { environment.health.setAll(serving: $0) })
+      activityChanged: { environment.health.set(serving: $0) })
     let replica = MetadataReplica(view: environment.view, coordinators: coordinators, logger: environment.logger)
     let tasks = [
       environment.runUntilFailure { try await membership.run() },

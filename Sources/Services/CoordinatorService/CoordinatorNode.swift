@@ -119,7 +119,7 @@ public final class CoordinatorNode: NodeService {
       metadata: requests, logEnds: logEnds, view: environment.view, logger: environment.logger)
     tasks.withLock { $0 = [Task { try? await recovery.resolveDoubts() }] }
     _ = try await environment.view.image(after: .zero)
-    environment.health.setAll(serving: true)
+    environment.health.set(serving: true)
   }
 
   /// Leaves the cluster as it is: no other node can take over from a single coordinator.

@@ -81,7 +81,7 @@ public final class GroupCoordinatorNode: NodeService {
     let membership = Membership(
       calls: calls, view: environment.view, logger: environment.logger,
       granted: { [shards] grant in shards.registered(GroupCoordinatorEpoch(grant.epoch)) },
-      activityChanged: { environment.health.setAll(serving: $0) })
+      activityChanged: { environment.health.set(serving: $0) })
     let replica = MetadataReplica(view: environment.view, coordinators: coordinators, logger: environment.logger)
     let tasks = [
       environment.runUntilFailure { try await membership.run() },

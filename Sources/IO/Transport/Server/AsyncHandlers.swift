@@ -46,42 +46,34 @@ extension Router {
     }
   }
 
-  /// Adds a server-streaming method, handled by a task on the connection's loop.
+  /// Adds a server-streaming method, handled by a task on the connection's loop. A request of more than
+  /// `requestBytesMax` is refused.
   public mutating func serverStreaming<Q: Message, R: Message>(
-    _ method: Method<Q, R>,
+    _ method: Method<Q, R>, requestBytesMax: Int = .max,
     async handler: @escaping @Sendable (Q, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
     precondition(method.kind == .serverStreaming, "\(method.path) is not server streaming")
-    addTask(method) { (requests: RequestStream<Q>, writer: ResponseWriter<R>, context) in
+    addTask(method, requestBytesMax) { (requests: RequestStream<Q>, writer: ResponseWriter<R>, context) in
       try await handler(try await requests.only(), writer, context)
     }
   }
 
-  /// Adds a client-streaming method, handled by a task on the connection's loop.
-  public mutating func clientStreaming<Q: Message, R: Message>(
-    _ method: Method<Q, R>, async handler: @escaping @Sendable (RequestStream<Q>, CallContext) async throws -> R
-  ) {
-    precondition(method.kind == .clientStreaming, "\(method.path) is not client streaming")
-    addTask(method) { (requests: RequestStream<Q>, writer: ResponseWriter<R>, context) in
-      try await writer.write(try await handler(requests, context))
-    }
-  }
-
-  /// Adds a bidirectional method, handled by a task on the connection's loop.
+  /// Adds a bidirectional method, handled by a task on the connection's loop. A request of more than
+  /// `requestBytesMax` ends the call: no budget counts the few that wait for the handler.
   public mutating func bidirectional<Q: Message, R: Message>(
-    _ method: Method<Q, R>,
+    _ method: Method<Q, R>, requestBytesMax: Int,
     async handler: @escaping @Sendable (RequestStream<Q>, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
     precondition(method.kind == .bidirectional, "\(method.path) is not bidirectional")
-    addTask(method, handler)
+    addTask(method, requestBytesMax, handler)
   }
 
   private mutating func addTask<Q: Message, R: Message>(
-    _ method: Method<Q, R>,
+    _ method: Method<Q, R>, _ requestBytesMax: Int,
     _ body: @escaping @Sendable (RequestStream<Q>, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
     let takesOne = method.kind == .serverStreaming
-    add(method.path) { call in TaskReceiver<Q, R>(call, takesOne: takesOne, body) }
+    add(method.path) { call in TaskReceiver<Q, R>(call, takesOne: takesOne, requestBytesMax: requestBytesMax, body) }
   }
 }
 
@@ -100,6 +92,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   private static var countedBytesMin: Int { 64 << 10 }
 
   private let takesOne: Bool
+  private let requestBytesMax: Int
   /// The single request. It waits encoded until the caller has sent all, which is smaller and counts towards the budget.
   private var single: ByteSlice?
   private let requests: RequestQueue<Request>
@@ -108,11 +101,12 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   private var task: CallTasks.Handle?
 
   init(
-    _ call: ServerCall, takesOne: Bool,
+    _ call: ServerCall, takesOne: Bool, requestBytesMax: Int,
     _ body: @escaping @Sendable (RequestStream<Request>, ResponseWriter<Response>, CallContext) async throws -> Void
   ) {
     self.call = call
     self.takesOne = takesOne
+    self.requestBytesMax = requestBytesMax
     let answer = ResponseMetadata()
     let context = call.context.answering(with: answer)
     let generation = call.generation
@@ -138,6 +132,10 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   }
 
   func messageReceived(_ message: ByteSlice) {
+    guard message.count <= requestBytesMax else {
+      let words = "a request has \(message.count) bytes; this method takes at most \(requestBytesMax)"
+      return abort(.tooLarge(words, node: call.context.node))
+    }
     guard takesOne else { return pass(message) }
     guard single != nil else { return single = message }
     abort(.secondRequest)

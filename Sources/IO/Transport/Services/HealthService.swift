@@ -2,60 +2,48 @@ import Messages
 import Model
 import Synchronization
 
-/// `grpc.health.v1.Health`: reports whether the server and each of its services are ready.
-///
-/// Thread-safe. The service "" stands for the server as a whole.
+/// `grpc.health.v1.Health`: reports whether the server is ready, for itself ("") and each of its services. Thread-safe.
 public final class HealthService: Sendable {
+  private typealias ServingStatus = GrpcHealthV1.HealthCheckResponse.ServingStatus
+
   private struct State {
-    var serving: [String: Bool] = [:]
+    var isServing = false
     var watchers: [Int: Watcher] = [:]
     var nextWatcher = 0
     var isOver = false
+
+    var status: ServingStatus { isServing ? .serving : .notServing }
+
+    mutating func set(serving: Bool) {
+      guard !isOver else { return }
+      isServing = serving
+      for watcher in watchers.values where watcher.isKnown { watcher.statuses.yield(status) }
+    }
   }
 
   private struct Watcher {
-    let service: String
-    let statuses: AsyncStream<GrpcHealthV1.HealthCheckResponse.ServingStatus>.Continuation
+    /// False if its service does not exist.
+    let isKnown: Bool
+    let statuses: AsyncStream<ServingStatus>.Continuation
   }
 
+  private let services: Set<String>
   private let state = Mutex(State())
 
-  /// Creates the service. All services, always including "", start as not serving.
-  public init(services: [String] = []) {
-    state.withLock { state in
-      for service in services + [""] { state.serving[service] = false }
-    }
-  }
+  /// Creates the service. The server starts as not serving.
+  public init(services: [String] = []) { self.services = Set(services + [""]) }
 
-  /// Sets whether `service` is ready, and notifies its watchers.
-  public func set(_ service: String, serving: Bool) {
-    state.withLock { state in
-      guard !state.isOver else { return }
-      state.serving[service] = serving
-      Self.tell(state, service)
-    }
-  }
+  /// Whether the server is ready.
+  public var isServing: Bool { state.withLock { $0.isServing } }
 
-  /// Sets the state of all services, for example at the end of startup.
-  public func setAll(serving: Bool) {
-    state.withLock { state in
-      guard !state.isOver else { return }
-      Self.setAll(&state, serving)
-    }
-  }
+  /// Sets whether the server is ready, and notifies the watchers.
+  public func set(serving: Bool) { state.withLock { $0.set(serving: serving) } }
 
-  private static func setAll(_ state: inout State, _ serving: Bool) {
-    for service in state.serving.keys {
-      state.serving[service] = serving
-      tell(state, service)
-    }
-  }
-
-  /// Permanently marks all services as not serving. Notifies all watchers and ends their streams, so that they do not
+  /// Permanently marks the server as not serving. Notifies all watchers and ends their streams, so that they do not
   /// delay the shutdown.
   public func shutDown() {
     let watchers = state.withLock { state in
-      Self.setAll(&state, false)
+      state.set(serving: false)
       state.isOver = true
       defer { state.watchers = [:] }
       return Array(state.watchers.values)
@@ -63,35 +51,31 @@ public final class HealthService: Sendable {
     for watcher in watchers { watcher.statuses.finish() }
   }
 
-  /// Whether `service` is ready; nil if it does not exist.
-  public func isServing(_ service: String) -> Bool? {
-    state.withLock { $0.serving[service] }
-  }
-
   /// Adds the methods `Check` and `Watch` to the router.
   public func register(on router: inout Router) {
     router.unary(GrpcHealthV1.Health.check) { request, call in
-      guard let isServing = self.isServing(request.service) else {
+      guard self.services.contains(request.service) else {
         return call.fail(Status(.notFound, "there is no service \"\(request.service)\" here"))
       }
-      call.reply(GrpcHealthV1.HealthCheckResponse(status: isServing ? .serving : .notServing))
+      call.reply(GrpcHealthV1.HealthCheckResponse(status: self.state.withLock { $0.status }))
     }
-    router.serverStreaming(GrpcHealthV1.Health.watch) { request, writer, _ in
-      for await status in self.watch(request.service) {
+    // A call keeps its request for good.
+    router.serverStreaming(GrpcHealthV1.Health.watch, requestBytesMax: 1024) { request, writer, _ in
+      for await status in self.watch(isKnown: self.services.contains(request.service)) {
         try await writer.write(GrpcHealthV1.HealthCheckResponse(status: status))
       }
     }
   }
 
   /// The current state and all changes. An unread state is replaced by a newer one.
-  private func watch(_ service: String) -> AsyncStream<GrpcHealthV1.HealthCheckResponse.ServingStatus> {
+  private func watch(isKnown: Bool) -> AsyncStream<ServingStatus> {
     AsyncStream(bufferingPolicy: .bufferingNewest(1)) { statuses in
       let id: Int? = state.withLock { state in
-        statuses.yield(Self.status(state, service))
+        statuses.yield(isKnown ? state.status : .serviceUnknown)
         guard !state.isOver else { return nil }
         let id = state.nextWatcher
         state.nextWatcher += 1
-        state.watchers[id] = Watcher(service: service, statuses: statuses)
+        state.watchers[id] = Watcher(isKnown: isKnown, statuses: statuses)
         return id
       }
       guard let id else { return statuses.finish() }
@@ -99,22 +83,6 @@ public final class HealthService: Sendable {
         // Not here: a cancellation holds its task's lock, for which a `yield` may be waiting that holds `state`.
         Task { self?.state.withLock { $0.watchers[id] = nil } }
       }
-    }
-  }
-
-  private static func tell(_ state: State, _ service: String) {
-    for watcher in state.watchers.values where watcher.service == service {
-      watcher.statuses.yield(status(state, service))
-    }
-  }
-
-  private static func status(
-    _ state: State, _ service: String
-  ) -> GrpcHealthV1.HealthCheckResponse.ServingStatus {
-    switch state.serving[service] {
-    case true?: .serving
-    case false?: .notServing
-    case nil: .serviceUnknown
     }
   }
 }

@@ -26,7 +26,7 @@ struct NodeMetrics: Sendable {
       newswireVersion, read: { 1 })
     metrics.observe(
       GaugeDescription("newswire_ready", "1 if the node is ready to serve, otherwise 0."),
-      read: { health.isServing("") == true ? 1 : 0 })
+      read: { health.isServing ? 1 : 0 })
     metrics.observe(
       GaugeDescription(
         "newswire_metadata_offset", "End offset of this node's committed metadata. The same on all nodes."),

@@ -72,7 +72,7 @@ struct RunningNode: Sendable {
     metricsServer = try MetricsServer(
       host: metrics.host, port: metrics.port, metrics: environment.metrics,
       ailments: { [environment, service, serverTLS] in
-        (environment.health.isServing("") == true ? [] : ["the node is not ready yet"])
+        (environment.health.isServing ? [] : ["the node is not ready yet"])
           + (Self.hasExpired(serverTLS) ? ["the node's certificate or its authority has expired"] : [])
           + service.ailments
       })
