@@ -145,6 +145,12 @@ extension Configuration {
       ])
   }
 
+  @Test("a required setting that is wrong in the environment is not missing as well")
+  func wrongInEnvironment() {
+    let found = problems("node_id: 1", ["NEWSWIRE_COORDINATORS": "a:b:c"])
+    #expect(found.count { $0.contains("NEWSWIRE_COORDINATORS") } == 1)
+  }
+
   @Test("a wrong element is named with its own line")
   func elements() {
     #expect(

@@ -50,6 +50,18 @@ struct ModelTests {
     #expect(try !TopicName("_orders.v1-x").isInternal)
   }
 
+  @Test("times are written as the calendar has them")
+  func times() {
+    #expect(Timestamp(0).text == "1970-01-01T00:00:00.000Z")
+    #expect(Timestamp(951_782_399_999).text == "2000-02-28T23:59:59.999Z")
+    #expect(Timestamp(951_782_400_000).text == "2000-02-29T00:00:00.000Z")
+    #expect(Timestamp(1_795_422_473_928).text == "2026-11-23T08:27:53.928Z")
+    #expect(Timestamp(4_107_542_400_000).text == "2100-03-01T00:00:00.000Z")
+    #expect(Timestamp(-1).text == "1969-12-31T23:59:59.999Z")
+    #expect(Timestamp(-47_161_958_400_000).text == "0475-07-01T00:00:00.000Z")
+    #expect(Timestamp(.min).text == "-292275055-05-16T16:47:04.192Z")
+  }
+
   @Test("a moment saturates instead of overflowing")
   func instants() {
     #expect(Instant(.max) + .seconds(1) == Instant(.max))

@@ -90,16 +90,6 @@ private func logger(_ format: LogFormat, level: LogLevel = .info) -> (Logger, Li
     #expect(table.admit("5", every: .seconds(60), now: 60_000_000_100) == 0)
   }
 
-  @Test("times are written as the calendar has them")
-  func times() {
-    #expect(timeText(0) == "1970-01-01T00:00:00.000Z")
-    #expect(timeText(951_782_399_999) == "2000-02-28T23:59:59.999Z")
-    #expect(timeText(951_782_400_000) == "2000-02-29T00:00:00.000Z")
-    #expect(timeText(1_795_422_473_928) == "2026-11-23T08:27:53.928Z")
-    #expect(timeText(4_107_542_400_000) == "2100-03-01T00:00:00.000Z")
-    #expect(timeText(-1) == "1969-12-31T23:59:59.999Z")
-  }
-
   @Test("lines reach the descriptor in order, and a reader that stops reading stops nobody")
   func descriptor() {
     var ends: [Int32] = [0, 0]

@@ -34,7 +34,7 @@ struct TurnsTests {
         dropped.append(number)
       }
     }
-    #expect(turns.waitingCount <= 202 && begun.isEmpty)
+    #expect(10_000 - dropped.count <= 202 && begun.isEmpty)
     latest = 0
     end?()
     #expect(begun == Array(stride(from: 0, to: 10_000, by: 100)))

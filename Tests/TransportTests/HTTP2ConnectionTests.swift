@@ -54,7 +54,7 @@ private final class SilentOwner: HTTP2ConnectionOwner {
   func connectionReady(_ connection: HTTP2Connection) { journal.add("ready") }
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock, on connection: HTTP2Connection) {}
   func settingsChanged(_ connection: HTTP2Connection) {}
-  func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
+  func goAwayReceived(_ connection: HTTP2Connection, debugText: String) {}
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) {
     journal.add("closed: \(reason)")
     self.connection = nil

@@ -128,10 +128,7 @@ struct MetadataTests {
     metadata.add("b", "3")
     #expect(metadata.all.map(\.key) == ["b", "a", "b"])
     #expect(metadata.first("b") == "1")
-    #expect(metadata.values("b") == [.text("1"), .text("3")])
     #expect(metadata.first("c") == nil)
-    metadata.remove("b")
-    #expect(metadata.all.map(\.key) == ["a"])
   }
 
   @Test("only lower-case names that the protocol leaves free are valid")
@@ -143,8 +140,10 @@ struct MetadataTests {
   }
 
   @Test("a value that could break a header is made harmless")
-  func values() {
+  func values() throws {
     var metadata = Metadata()
+    try receive(&metadata, "received", "a☺")
+    #expect(metadata.first("received") == "a?")
     metadata.add("k", "a\r\nb: c ☺")
     #expect(metadata.first("k") == "a??b: c ?")
   }
@@ -153,7 +152,7 @@ struct MetadataTests {
   func binary() throws {
     var metadata = Metadata()
     try receive(&metadata, "x-bin", "q6ur,AAE,AAE=")
-    #expect(metadata.values("x-bin") == [.binary([0xab, 0xab, 0xab]), .binary([0, 1]), .binary([0, 1])])
+    #expect(metadata.all.map(\.value) == [.binary([0xab, 0xab, 0xab]), .binary([0, 1]), .binary([0, 1])])
     #expect(metadata.firstBinary("x-bin") == [0xab, 0xab, 0xab])
     #expect(metadata.all[1].wireValue == "AAE")
   }

@@ -115,7 +115,7 @@ final class ScriptedServer: HTTP2ConnectionOwner, @unchecked Sendable {
 
   func connectionReady(_ connection: HTTP2Connection) {}
   func settingsChanged(_ connection: HTTP2Connection) {}
-  func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
+  func goAwayReceived(_ connection: HTTP2Connection, debugText: String) {}
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) {}
 }
 

@@ -149,7 +149,7 @@ private final class RawCall: HTTP2ConnectionOwner, HTTP2StreamHandler {
 
   func requestReceived(_ stream: HTTP2Stream, headers: HeaderBlock, on connection: HTTP2Connection) {}
   func settingsChanged(_ connection: HTTP2Connection) {}
-  func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
+  func goAwayReceived(_ connection: HTTP2Connection, debugText: String) {}
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) { finish() }
 
   func headersReceived(_ headers: HeaderBlock) { answer.headers = headers.dictionary }

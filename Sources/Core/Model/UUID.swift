@@ -43,21 +43,11 @@ public struct UUID128: Hashable, Comparable, Sendable, CustomStringConvertible {
         guard byte == UInt8(ascii: "-") else { return nil }
         continue
       }
-      guard let digit = Self.value(ofDigit: byte) else { return nil }
+      guard let digit = byte.hexDigitValue else { return nil }
       high = high << 4 | low >> 60
       low = low << 4 | UInt64(digit)
     }
     self.init(high: high, low: low)
-  }
-
-  /// By bytes, because a start parses the names of all logs, and characters take several times as long.
-  private static func value(ofDigit byte: UInt8) -> UInt8? {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-    default: nil
-    }
   }
 
   /// The 16 bytes, big-endian.

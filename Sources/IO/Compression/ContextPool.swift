@@ -4,7 +4,7 @@ import Synchronization
 final class ContextPool<Context: AnyObject & Sendable>: Sendable {
   private let idle = Mutex<[Context]>([])
 
-  /// The maximum number of idle contexts; more than the number of threads that compress at the same time.
+  /// The maximum number of idle contexts.
   private static var idleMax: Int { 8 }
 
   /// An idle context, or a new one from `make`.

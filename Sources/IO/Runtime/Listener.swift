@@ -55,16 +55,18 @@ public final class Listener {
   /// The maximum number of connections to accept before the loop handles other work. Each brings a handshake, which
   /// takes milliseconds.
   private static let burst = 4
+  /// The connections that the kernel keeps until they are accepted.
+  private static let backlog: Int32 = 1024
   /// How long to stop accepting when connections cannot even be refused.
   private static let rest = Duration.milliseconds(50)
 
   fileprivate init(
-    loop: EventLoop, on address: SocketAddress, backlog: Int32, accept: @escaping (AcceptedConnection) -> Void
+    loop: EventLoop, on address: SocketAddress, accept: @escaping (AcceptedConnection) -> Void
   ) throws(RuntimeError) {
     self.loop = loop
     self.accept = accept
     reserve = Self.spare()
-    descriptor = address.withSockaddr { newswire_listen_tcp($0, $1, backlog) }
+    descriptor = address.withSockaddr { newswire_listen_tcp($0, $1, Self.backlog) }
     let bound = numericAddress(descriptor, newswire_local_address).flatMap(HostPort.split)
     self.address = try SocketAddress(host: bound?.host ?? address.host, port: bound?.port ?? address.port)
     try Runtime.check(descriptor, "listen on \(address)")
@@ -133,17 +135,17 @@ public final class Listener {
 extension EventLoop {
   /// Listens on `address` and calls `accept` on this loop for every connection, which can be opened on any loop.
   public func listenForOthers(
-    on address: SocketAddress, backlog: Int32 = 1024, accept: @escaping (AcceptedConnection) -> Void
+    on address: SocketAddress, accept: @escaping (AcceptedConnection) -> Void
   ) throws(RuntimeError) -> Listener {
     precondition(isCurrent, "not on loop \(name)")
-    return try Listener(loop: self, on: address, backlog: backlog, accept: accept)
+    return try Listener(loop: self, on: address, accept: accept)
   }
 
   /// Listens on `address` and calls `accept` on this loop with a socket for every connection. The socket is not reading
   /// yet.
   public func listen(
-    on address: SocketAddress, backlog: Int32 = 1024, accept: @escaping (TCPSocket) -> Void
+    on address: SocketAddress, accept: @escaping (TCPSocket) -> Void
   ) throws(RuntimeError) -> Listener {
-    try listenForOthers(on: address, backlog: backlog, accept: { [unowned self] in $0.open(on: self).map(accept) })
+    try listenForOthers(on: address, accept: { [unowned self] in $0.open(on: self).map(accept) })
   }
 }

@@ -21,9 +21,6 @@ public final class Turns {
   /// Creates turns for `count` jobs at a time.
   public init(atOnce count: Int) { freeCount = count }
 
-  /// The number of jobs that have not started.
-  public var waitingCount: Int { waiting.count }
-
   /// Starts `job` in its turn, which may be now.
   public func add(_ job: @escaping Job) {
     waiting.append(Entry(job: job))

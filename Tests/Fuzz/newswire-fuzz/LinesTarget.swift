@@ -1,3 +1,4 @@
+import Model
 import Bytes
 import Glibc
 import NewswireClient
@@ -58,7 +59,7 @@ private func checkBase64(_ rest: UnsafeRawBufferPointer) {
 private func checkText(_ rest: UnsafeRawBufferPointer) {
   let text = String(decoding: rest, as: UTF8.self)
   if let time = TimestampText.milliseconds(text) {
-    guard TimestampText.milliseconds(TimestampText.text(time)) == time else { fatalError("\(text) is another time") }
+    guard TimestampText.milliseconds(Timestamp(time).text) == time else { fatalError("\(text) is another time") }
   }
   if let (key, value) = split(rest, at: Array("::".utf8)) {
     guard key.count + 2 + value.count == rest.count else { fatalError("a key and a value have lost something") }

@@ -1,3 +1,4 @@
+internal import Model
 internal import Configuration
 internal import NewswireClient
 
@@ -90,7 +91,7 @@ enum ClusterCommands {
     for node in nodes {
       table.add(
         node.role.rawValue, "\(node.id)", node.address, node.state.rawValue, shown(node.rack), shown(node.version),
-        shown(node.registeredTimestamp.map(TimestampText.text)))
+        shown(node.registeredTimestamp.map { Timestamp($0).text }))
     }
     return table
   }

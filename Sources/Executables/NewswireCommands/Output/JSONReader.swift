@@ -1,3 +1,5 @@
+internal import Model
+
 /// An error in a JSON text. `place` is a byte position, starting at 1.
 struct JSONError: Error, Hashable, CustomStringConvertible {
   let place: Int
@@ -186,12 +188,9 @@ private struct JSONReader {
   }
 
   private mutating func readUnit() throws(JSONError) -> UInt32 {
-    let digits = text[place..<min(place + 4, text.count)]
-    let isHexadecimal = digits.allSatisfy { Character(Unicode.Scalar($0)).isHexDigit }
-    guard digits.count == 4, isHexadecimal, let unit = UInt32(String(decoding: digits, as: UTF8.self), radix: 16) else {
-      throw error("expected four hexadecimal digits")
-    }
+    let digits = text[place..<min(place + 4, text.count)].compactMap(\.hexDigitValue)
+    guard digits.count == 4 else { throw error("expected four hexadecimal digits") }
     place += 4
-    return unit
+    return digits.reduce(0) { $0 << 4 | UInt32($1) }
   }
 }

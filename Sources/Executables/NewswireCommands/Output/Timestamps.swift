@@ -1,23 +1,7 @@
 internal import Glibc
 
-/// Formats and parses timestamps.
+/// Parses timestamps.
 enum TimestampText {
-  /// Formats milliseconds since 1970 in UTC, such as `2026-07-01T12:00:00.250Z`.
-  static func text(_ milliseconds: Int64) -> String {
-    let seconds = milliseconds >= 0 ? milliseconds / 1000 : (milliseconds - 999) / 1000
-    var time = time_t(seconds)
-    var parts = tm()
-    guard gmtime_r(&time, &parts) != nil else { return "\(milliseconds)" }
-    var buffer = [CChar](repeating: 0, count: 64)
-    let count = strftime(&buffer, buffer.count, "-%m-%dT%H:%M:%S", &parts)
-    let year = "\(Int(parts.tm_year) + 1900)"
-    let text =
-      String(repeating: "0", count: max(4 - year.count, 0)) + year
-      + String(decoding: buffer.prefix(count).map { UInt8(bitPattern: $0) }, as: UTF8.self)
-    let rest = "\(milliseconds - seconds * 1000)"
-    return "\(text).\(String(repeating: "0", count: 3 - rest.count))\(rest)Z"
-  }
-
   /// Parses a timestamp such as `2026-07-01T12:00:00Z`, `2026-07-01T14:00+02:00`, `2026-07-01 12:00` or `2026-07-01` to
   /// milliseconds since 1970. Without a time zone it is in UTC.
   static func milliseconds(_ text: String) -> Int64? {

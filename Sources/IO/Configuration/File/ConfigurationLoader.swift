@@ -6,6 +6,8 @@ struct ConfigurationLoader {
   private let sections: Set<String>
   private var configuration = Configuration()
   private var problems: [ConfigurationError.Problem] = []
+  /// The settings with invalid values, which are not missing.
+  private var flawed: Set<String> = []
 
   init(table: ConfigurationTable, source: String) {
     self.table = table
@@ -31,6 +33,7 @@ struct ConfigurationLoader {
         if let complaint = declaration.shape.complaint(about: value) { throw ShapeError(line: nil, message: complaint) }
         configuration.settings[declaration.name] = (value, .environment(declaration.environment))
       } catch {
+        flawed.insert(declaration.name)
         let place = "the environment variable \(declaration.environment)"
         problems.append(.init(source: nil, line: nil, message: "\(place): \(error.message)"))
       }
@@ -39,10 +42,9 @@ struct ConfigurationLoader {
 
   /// The configuration. Throws if there are any problems or missing keys.
   mutating func finish() throws(ConfigurationError) -> Configuration {
-    let flawed = problems.map(\.message)
     for declaration in table.declarations where declaration.isRequired {
       let name = declaration.name
-      guard configuration.settings[name] == nil, !flawed.contains(where: { $0.hasPrefix("\(name):") }) else { continue }
+      guard configuration.settings[name] == nil, !flawed.contains(name) else { continue }
       problems.append(
         .init(
           source: source.isEmpty ? nil : source, line: nil,
@@ -86,6 +88,7 @@ struct ConfigurationLoader {
       }
       configuration.settings[name] = (value, .file(path: source, line: entry.line))
     } catch {
+      flawed.insert(name)
       complain(error.line ?? entry.line, "\(name): \(error.message)")
     }
   }

@@ -1,10 +1,10 @@
 /// Reads protobuf's wire format from memory, never beyond its end. Nil means malformed input.
-struct WireReader {
+package struct WireReader {
   /// The next byte.
   private(set) var position: UnsafePointer<UInt8>
   let end: UnsafePointer<UInt8>
 
-  init(_ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>) {
+  package init(_ start: UnsafePointer<UInt8>, _ end: UnsafePointer<UInt8>) {
     position = start
     self.end = end
   }
@@ -13,7 +13,7 @@ struct WireReader {
   var remaining: Int { end - position }
 
   /// Reads an integer of up to 64 bits, encoded in at most `bytesMax` bytes.
-  mutating func varint(bytesMax: Int = 10) -> UInt64? {
+  package mutating func varint(bytesMax: Int = 10) -> UInt64? {
     guard position < end else { return nil }
     let first = position.pointee
     if first < 0x80 {
@@ -38,20 +38,20 @@ struct WireReader {
   }
 
   /// Reads a field's number and wire type.
-  mutating func tag() -> (field: UInt32, wireType: UInt8)? {
+  package mutating func tag() -> (field: UInt32, wireType: UInt8)? {
     guard let tag = varint(bytesMax: 5), tag <= UInt64(UInt32.max), tag >> 3 != 0 else { return nil }
     return (UInt32(tag >> 3), UInt8(tag & 7))
   }
 
   /// Reads a length-prefixed field.
-  mutating func lengthPrefixed() -> UnsafeBufferPointer<UInt8>? {
+  package mutating func lengthPrefixed() -> UnsafeBufferPointer<UInt8>? {
     guard let length = varint(bytesMax: 5), length <= UInt64(remaining) else { return nil }
     defer { position += Int(length) }
     return UnsafeBufferPointer(start: position, count: Int(length))
   }
 
   /// Skips a field's value. Returns false if it is cut off or of no known wire type.
-  mutating func skip(wireType: UInt8) -> Bool {
+  package mutating func skip(wireType: UInt8) -> Bool {
     switch wireType {
     case 0: varint() != nil
     case 1: skip(8)

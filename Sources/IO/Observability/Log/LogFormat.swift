@@ -1,4 +1,5 @@
 import Glibc
+import Model
 
 /// The format of log lines.
 public enum LogFormat: String, CaseIterable, Sendable {
@@ -43,7 +44,7 @@ struct LogLine {
       output += "<\(level.rawValue)>".utf8
       writeEvent(to: &output)
     case .text, .colored:
-      output += timeText(milliseconds).utf8
+      output += Timestamp(milliseconds).text.utf8
       output.append(space)
       let name = level.name.uppercased()
       let padding = String(repeating: " ", count: 8 - name.count)
@@ -89,7 +90,7 @@ struct LogLine {
       escape(text, into: &output, quote: true)
       output.append(quotation)
     }
-    output += "{\"time\":\"\(timeText(milliseconds))\",\"level\":\"\(level.name)\",\"event\":".utf8
+    output += "{\"time\":\"\(Timestamp(milliseconds).text)\",\"level\":\"\(level.name)\",\"event\":".utf8
     string(event)
     for (key, value) in fields.prefix(Self.fieldsMax) {
       output.append(UInt8(ascii: ","))
@@ -127,34 +128,4 @@ private func escape(_ text: String, into output: inout [UInt8], quote: Bool) {
     }
   }
   if isLong { output += "…".utf8 }
-}
-
-/// Formats a time as `2026-11-23T08:27:53.928Z`, in the proleptic Gregorian calendar.
-func timeText(_ milliseconds: Int64) -> String {
-  let days = milliseconds.floored(by: 86_400_000)
-  let inDay = milliseconds - days * 86_400_000
-  let shifted = days + 719_468
-  let era = shifted.floored(by: 146_097)
-  let dayOfEra = shifted - era * 146_097
-  let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-  let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-  let monthFromMarch = (5 * dayOfYear + 2) / 153
-  let day = dayOfYear - (153 * monthFromMarch + 2) / 5 + 1
-  let month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
-  let year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
-  let date = "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))"
-  let clock = "\(padded(inDay / 3_600_000, 2)):\(padded(inDay / 60_000 % 60, 2)):\(padded(inDay / 1000 % 60, 2))"
-  return "\(date)T\(clock).\(padded(inDay % 1000, 3))Z"
-}
-
-private func padded(_ number: Int64, _ digits: Int) -> String {
-  let text = "\(number)"
-  return String(repeating: "0", count: max(0, digits - text.count)) + text
-}
-
-extension Int64 {
-  /// The quotient, rounded towards negative infinity.
-  fileprivate func floored(by divisor: Int64) -> Int64 {
-    self >= 0 ? self / divisor : (self - divisor + 1) / divisor
-  }
 }

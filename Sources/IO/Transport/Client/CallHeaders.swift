@@ -46,7 +46,7 @@ struct CallHeaders {
     block.append("grpc-accept-encoding", GzipCodec.accepted)
     if options.compress { block.append("grpc-encoding", GzipCodec.name) }
     if let timeLeft { block.append("grpc-timeout", TimeoutHeader.format(timeLeft)) }
-    for entry in options.metadata.all { block.append(entry.key, entry.wireValue) }
+    block.append(options.metadata)
     return block
   }
 }

@@ -304,7 +304,7 @@ extension ChannelCore: HTTP2ConnectionOwner {
     }
   }
 
-  func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {
+  func goAwayReceived(_ connection: HTTP2Connection, debugText: String) {
     guard current === connection else { return }
     let words = debugText.isEmpty ? "" : " (\(debugText))"
     retire("\(currentName): the server is going away\(words)")
@@ -329,7 +329,7 @@ extension ChannelOptions {
     connection.limits.usesMemoryBudget = usesMemoryBudget
     connection.limits.writableMarkBytes = writableMarkBytes
     connection.handshakeTimeout = connectTimeout
-    connection.keepalive.idle = keepaliveInterval ?? .seconds(365 * 86_400)
+    connection.keepalive.idle = keepaliveInterval
     connection.keepalive.timeout = keepaliveTimeout
     return connection
   }

@@ -21,8 +21,8 @@ public struct ChannelOptions: Hashable, Sendable {
   public var connectionWindowBytes = 64 << 20
   /// The number of queued bytes above which a stream is not writable.
   public var writableMarkBytes = 512 << 10
-  /// How long a connection may be silent before it is pinged; nil for never.
-  public var keepaliveInterval: Duration? = .seconds(30)
+  /// How long a connection may be silent before it is pinged.
+  public var keepaliveInterval: Duration = .seconds(30)
   /// How long to wait for the answer to a ping.
   public var keepaliveTimeout: Duration = .seconds(10)
   /// The maximum number of calls waiting for a connection or a free stream.

@@ -46,11 +46,6 @@ public struct Metadata: Hashable, Sendable {
     return nil
   }
 
-  /// All values for `key`, in order.
-  public func values(_ key: String) -> [Value] {
-    all.compactMap { $0.key == key ? $0.value : nil }
-  }
-
   /// Adds a text value. `key` must be valid and not end in `-bin`. Characters other than printable ASCII become `?`.
   public mutating func add(_ key: String, _ text: String) {
     precondition(Self.isValidKey(key) && !Self.isBinary(key), "not a metadata name for text: \(key)")
@@ -66,11 +61,6 @@ public struct Metadata: Hashable, Sendable {
   /// Appends all entries of `other`.
   public mutating func add(_ other: Metadata) {
     all.append(contentsOf: other.all)
-  }
-
-  /// Removes all values for `key`.
-  public mutating func remove(_ key: String) {
-    all.removeAll { $0.key == key }
   }
 
   /// True for valid names: non-empty, made of `a-z 0-9 - _ .`, and not reserved by HTTP/2 or gRPC.
@@ -116,7 +106,7 @@ extension Metadata {
     let name = String(decoding: wireName, as: UTF8.self)
     guard !Self.isReserved(name) else { return }
     guard Self.isBinary(name) else {
-      all.append(Entry(key: name, value: .text(String(decoding: wireValue, as: UTF8.self))))
+      all.append(Entry(key: name, value: .text(Self.printable(String(decoding: wireValue, as: UTF8.self)))))
       return
     }
     for part in wireValue.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false) {

@@ -1,3 +1,5 @@
+import Model
+
 /// The encoding of `grpc-message`: UTF-8, with `%XX` for everything except printable ASCII, and for `%` itself.
 enum PercentEncoding {
   private static let digits = Array("0123456789ABCDEF".utf8)
@@ -25,8 +27,8 @@ enum PercentEncoding {
     bytes.reserveCapacity(value.count)
     var rest = value[...]
     while let byte = rest.popFirst() {
-      if byte == UInt8(ascii: "%"), let high = rest.first.flatMap(digit),
-        let low = rest.dropFirst().first.flatMap(digit)
+      if byte == UInt8(ascii: "%"), let high = rest.first?.hexDigitValue,
+        let low = rest.dropFirst().first?.hexDigitValue
       {
         bytes.append(high << 4 | low)
         rest = rest.dropFirst(2)
@@ -38,13 +40,4 @@ enum PercentEncoding {
   }
 
   private static func isPlain(_ byte: UInt8) -> Bool { (0x20...0x7e).contains(byte) && byte != UInt8(ascii: "%") }
-
-  private static func digit(_ byte: UInt8) -> UInt8? {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-    default: nil
-    }
-  }
 }

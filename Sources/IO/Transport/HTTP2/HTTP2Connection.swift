@@ -11,8 +11,8 @@ protocol HTTP2ConnectionOwner: AnyObject {
   func largeRequestIsArriving(on connection: HTTP2Connection)
   /// The peer's SETTINGS have arrived, which may have changed `session.remoteStreamsMax`.
   func settingsChanged(_ connection: HTTP2Connection)
-  /// The peer accepts no new streams. Those above `lastStreamID` end as refused.
-  func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String)
+  /// The peer accepts no new streams. Those that it has not begun end as refused.
+  func goAwayReceived(_ connection: HTTP2Connection, debugText: String)
   /// Client: a stream has ended.
   func streamEnded(_ connection: HTTP2Connection)
   /// The connection has closed. This is the last call. `wasReady` is false if `connectionReady` was never called.
@@ -283,6 +283,6 @@ extension HTTP2Connection: HTTP2SessionDelegate {
   }
 
   func goAwayReceived(lastStreamID: Int32, code: UInt32, debugText: String) {
-    owner?.goAwayReceived(self, lastStreamID: lastStreamID, code: code, debugText: debugText)
+    owner?.goAwayReceived(self, debugText: debugText)
   }
 }

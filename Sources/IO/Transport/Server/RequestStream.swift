@@ -71,7 +71,7 @@ final class RequestQueue<Request: Message> {
     reader = nil
   }
 
-  /// Ends the sequence with an error and discards waiting requests.
+  /// Ends the sequence with an error and discards waiting requests, unless the last one has arrived.
   func end(_ status: Status) {
     guard case .open = state else { return }
     state = .failed(status)

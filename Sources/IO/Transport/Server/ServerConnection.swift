@@ -49,7 +49,7 @@ final class ServerConnection: HTTP2ConnectionOwner {
   }
 
   func settingsChanged(_ connection: HTTP2Connection) {}
-  func goAwayReceived(_ connection: HTTP2Connection, lastStreamID: Int32, code: UInt32, debugText: String) {}
+  func goAwayReceived(_ connection: HTTP2Connection, debugText: String) {}
 
   func connectionClosed(_ connection: HTTP2Connection, reason: String, wasReady: Bool) {
     deadlines.stop()

@@ -1,3 +1,5 @@
+import Messages
+
 /// An index of the definitions in compiled `.proto` files, for reflection.
 ///
 /// Parses only the necessary fields of `FileDescriptorProto`. The files come from this program's own build; an
@@ -55,9 +57,9 @@ struct DescriptorIndex: Sendable {
   }
 
   private mutating func add(_ name: String, _ bytes: [UInt8]) {
-    let fields = ProtobufFields(bytes[...])
+    let fields = Field.all(in: bytes)
     var dependencies: [String] = []
-    let package = fields.first { $0.number == 2 }?.text ?? ""
+    let package: String = fields.first(where: { $0.number == 2 })?.text ?? ""
     for field in fields {
       switch field.number {
       case 3: dependencies.append(field.text)
@@ -71,9 +73,9 @@ struct DescriptorIndex: Sendable {
     files[name] = File(bytes: bytes, dependencies: dependencies)
   }
 
-  private mutating func addMessage(_ bytes: ArraySlice<UInt8>, in scope: String, _ file: String) {
+  private mutating func addMessage(_ bytes: [UInt8], in scope: String, _ file: String) {
     let symbol = define(bytes, in: scope, file)
-    for field in ProtobufFields(bytes) {
+    for field in Field.all(in: bytes) {
       switch field.number {
       case 2, 8: define(field.bytes, in: symbol, file)
       case 3: addMessage(field.bytes, in: symbol, file)
@@ -85,20 +87,20 @@ struct DescriptorIndex: Sendable {
   }
 
   /// Enum values belong to the scope that contains the enum.
-  private mutating func addEnum(_ bytes: ArraySlice<UInt8>, in scope: String, _ file: String) {
+  private mutating func addEnum(_ bytes: [UInt8], in scope: String, _ file: String) {
     define(bytes, in: scope, file)
-    for field in ProtobufFields(bytes) where field.number == 2 { define(field.bytes, in: scope, file) }
+    for field in Field.all(in: bytes) where field.number == 2 { define(field.bytes, in: scope, file) }
   }
 
-  private mutating func addService(_ bytes: ArraySlice<UInt8>, in scope: String, _ file: String) {
+  private mutating func addService(_ bytes: [UInt8], in scope: String, _ file: String) {
     let symbol = define(bytes, in: scope, file)
     services.insert(symbol)
-    for field in ProtobufFields(bytes) where field.number == 2 { define(field.bytes, in: symbol, file) }
+    for field in Field.all(in: bytes) where field.number == 2 { define(field.bytes, in: symbol, file) }
   }
 
-  private mutating func addExtension(_ bytes: ArraySlice<UInt8>, in scope: String, _ file: String) {
+  private mutating func addExtension(_ bytes: [UInt8], in scope: String, _ file: String) {
     define(bytes, in: scope, file)
-    let fields = ProtobufFields(bytes)
+    let fields = Field.all(in: bytes)
     guard let number = fields.first(where: { $0.number == 3 })?.value,
       let type = fields.first(where: { $0.number == 2 })?.text
     else { return }
@@ -108,54 +110,41 @@ struct DescriptorIndex: Sendable {
 
   /// Adds a definition, whose name is in field 1. Returns its full name.
   @discardableResult
-  private mutating func define(_ bytes: ArraySlice<UInt8>, in scope: String, _ file: String) -> String {
-    let name = ProtobufFields(bytes).first { $0.number == 1 }?.text ?? ""
+  private mutating func define(_ bytes: [UInt8], in scope: String, _ file: String) -> String {
+    let name: String = Field.all(in: bytes).first(where: { $0.number == 1 })?.text ?? ""
     let symbol = scope.isEmpty ? name : "\(scope).\(name)"
     fileOfSymbol[symbol] = file
     return symbol
   }
 }
 
-/// Iterates over the fields of a serialized message. Ends at the first unreadable one.
-private struct ProtobufFields: Sequence, IteratorProtocol {
-  struct Field {
-    var number: UInt64
-    /// The value of a numeric field.
-    var value: UInt64 = 0
-    /// The contents of a string, bytes or message field.
-    var bytes: ArraySlice<UInt8> = []
-    var text: String { String(decoding: bytes, as: UTF8.self) }
-  }
+/// A field of a serialized message.
+private struct Field {
+  let number: UInt32
+  /// The value of a varint.
+  var value: UInt64 = 0
+  /// The contents of a string, bytes or message field.
+  var bytes: [UInt8] = []
 
-  private var rest: ArraySlice<UInt8>
+  var text: String { String(decoding: bytes, as: UTF8.self) }
 
-  init(_ bytes: ArraySlice<UInt8>) { rest = bytes }
-
-  mutating func next() -> Field? {
-    guard let tag = varint() else { return nil }
-    var field = Field(number: tag >> 3)
-    switch tag & 7 {
-    case 0:
-      guard let value = varint() else { return nil }
-      field.value = value
-    case 1: rest = rest.dropFirst(8)
-    case 2:
-      guard let length = varint(), length <= UInt64(rest.count) else { return nil }
-      field.bytes = rest.prefix(Int(length))
-      rest = rest.dropFirst(Int(length))
-    case 5: rest = rest.dropFirst(4)
-    default: return nil
+  /// The fields of these two kinds, up to the first unreadable one.
+  static func all(in message: [UInt8]) -> [Field] {
+    message.withUnsafeBufferPointer { message in
+      guard let start = message.baseAddress else { return [] }
+      var (reader, fields) = (WireReader(start, start + message.count), [Field]())
+      while let (number, wireType) = reader.tag() {
+        switch wireType {
+        case 0:
+          guard let value = reader.varint() else { return fields }
+          fields.append(Field(number: number, value: value))
+        case 2:
+          guard let bytes = reader.lengthPrefixed() else { return fields }
+          fields.append(Field(number: number, bytes: Array(bytes)))
+        default: guard reader.skip(wireType: wireType) else { return fields }
+        }
+      }
+      return fields
     }
-    return field
-  }
-
-  private mutating func varint() -> UInt64? {
-    var value: UInt64 = 0
-    for shift in stride(from: UInt64(0), to: 64, by: 7) {
-      guard let byte = rest.popFirst() else { return nil }
-      value |= UInt64(byte & 0x7f) << shift
-      if byte < 0x80 { return value }
-    }
-    return nil
   }
 }

@@ -1,3 +1,5 @@
+internal import Model
+
 /// A chart of a report: latency and throughput over time for each result, with a summary.
 struct BenchChart {
   private static let width = 960
@@ -48,7 +50,7 @@ struct BenchChart {
     drawing.text(report.command, .init(x: 20, y: 26), size: 16, isBold: true)
     let machine = report.machine
     drawing.text(
-      "\(TimestampText.text(report.moment)), \(machine.processor), \(machine.cores) cores, \(machine.system)",
+      "\(Timestamp(report.moment).text), \(machine.processor), \(machine.cores) cores, \(machine.system)",
       .init(x: 20, y: 44), size: 11, color: "#666")
     for (number, line) in settings.enumerated() {
       drawing.text(line, .init(x: 20, y: Double(60 + number * Self.lineHeight)), size: 11, color: "#666")

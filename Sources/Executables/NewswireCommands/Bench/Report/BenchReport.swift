@@ -22,7 +22,7 @@ struct BenchReport: Sendable {
     var members: [JSON.Member] = [
       .init(name: "command", value: .string(command)),
       .init(name: "version", value: .string(newswireVersion)),
-      .init(name: "time", value: .string(TimestampText.text(moment))), .init(name: "machine", value: machine.json),
+      .init(name: "time", value: .string(Timestamp(moment).text)), .init(name: "machine", value: machine.json),
       .init(name: "settings", value: .object(settings)),
       .init(name: "results", value: .array(results.map(\.json))),
     ]
