@@ -33,6 +33,15 @@ extension Message {
     try self.init(decoding: ByteSlice(bytes))
   }
 
+  /// An upper estimate of the memory that the message in `bytes` takes once it is decoded. That can be a hundred times
+  /// its size.
+  public static func decodedBytes(of bytes: ByteSlice) -> Int {
+    guard let schema = (self as? any WireMessage.Type)?.schema else { return bytes.count }
+    var check = WireCheck(count: bytes.count)
+    bytes.withUnsafeBytes { try? check.check($0.assumingMemoryBound(to: UInt8.self), as: schema) }
+    return check.memory
+  }
+
   /// Decodes the fields before the payload from the first bytes of a message, and finds where the payload's contents
   /// start. Nil if the bytes do not reach that far or are malformed.
   public static func head(of bytes: UnsafeRawBufferPointer) -> (head: Self, payloadStart: Int)? {

@@ -18,7 +18,8 @@ struct WireCheck {
 
   /// The payload's location; nil if there is none.
   private(set) var payload: PayloadPlace?
-  private var memory = 0
+  /// An upper estimate of the memory that decoding takes, in bytes.
+  private(set) var memory = 0
   private let memoryMax: Int
 
   /// Creates a check for a message of `count` bytes.

@@ -12,6 +12,10 @@ final class MemoryBudget: Sendable {
   /// this on, further ones get memory without pages: five bytes must not tie up megabytes.
   static let announced = MemoryBudget(bytesMax: 128 << 20)
   private static let admitted = SenderPace.allCases.map { _ in MemoryBudget(bytesMax: 8 << 20) }
+  /// The decoded requests of unary calls that tasks are working on (`RequestShare`).
+  static let handled = MemoryBudget(bytesMax: 512 << 20)
+  /// Those of server streams. They may last for good, so they must leave the others alone.
+  static let watched = MemoryBudget(bytesMax: 512 << 20)
   /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that
   /// it has queued before it may queue more.
   static let queued = MemoryBudget(bytesMax: 64 << 20)

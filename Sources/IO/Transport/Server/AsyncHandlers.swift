@@ -19,14 +19,16 @@ extension Router {
       let answer = ResponseMetadata()
       let context = call.context.answering(with: answer)
       let bound = LoopBound(UnaryCall<R>(call), on: context.loop)
-      // It waits encoded, which is smaller and counts towards the budget. It must not count while it is handled.
+      // It waits encoded, which is smaller and counts towards the budget. While it is handled, it has a share instead.
       let waiting = Mutex(bytes)
       let task = call.startTask(isCostly: isCostly) {
         do {
-          let request = try waiting.withLock { bytes in
+          let (request, share) = try waiting.withLock { bytes in
             defer { bytes = .empty }
-            do throws(MessageError) { return try Q(decoding: bytes) } catch { throw Status(malformed: error) }
+            let share = try RequestShare(bytes, as: Q.self, of: context, in: .handled)
+            do throws(MessageError) { return (try Q(decoding: bytes), share) } catch { throw Status(malformed: error) }
           }
+          defer { withExtendedLifetime(share) {} }
           let response = try await handler(request, context)
           bound.execute { call in
             call.initialMetadata = answer.initial
@@ -46,14 +48,13 @@ extension Router {
     }
   }
 
-  /// Adds a server-streaming method, handled by a task on the connection's loop. A request of more than
-  /// `requestBytesMax` is refused.
+  /// Adds a server-streaming method, handled by a task on the connection's loop.
   public mutating func serverStreaming<Q: Message, R: Message>(
-    _ method: Method<Q, R>, requestBytesMax: Int = .max,
+    _ method: Method<Q, R>,
     async handler: @escaping @Sendable (Q, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
     precondition(method.kind == .serverStreaming, "\(method.path) is not server streaming")
-    addTask(method, requestBytesMax) { (requests: RequestStream<Q>, writer: ResponseWriter<R>, context) in
+    addTask(method, requestBytesMax: .max) { (requests: RequestStream<Q>, writer: ResponseWriter<R>, context) in
       try await handler(try await requests.only(), writer, context)
     }
   }
@@ -65,11 +66,11 @@ extension Router {
     async handler: @escaping @Sendable (RequestStream<Q>, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
     precondition(method.kind == .bidirectional, "\(method.path) is not bidirectional")
-    addTask(method, requestBytesMax, handler)
+    addTask(method, requestBytesMax: requestBytesMax, handler)
   }
 
   private mutating func addTask<Q: Message, R: Message>(
-    _ method: Method<Q, R>, _ requestBytesMax: Int,
+    _ method: Method<Q, R>, requestBytesMax: Int,
     _ body: @escaping @Sendable (RequestStream<Q>, ResponseWriter<R>, CallContext) async throws -> Void
   ) {
     let takesOne = method.kind == .serverStreaming
@@ -88,13 +89,11 @@ extension RequestStream {
 
 /// Connects a streaming call to the task that handles it.
 private final class TaskReceiver<Request: Message, Response: Message>: CallReceiver {
-  /// A single request of this size counts towards the budget for as long as its call lasts, which may be for good.
-  private static var countedBytesMin: Int { 64 << 10 }
-
   private let takesOne: Bool
   private let requestBytesMax: Int
   /// The single request. It waits encoded until the caller has sent all, which is smaller and counts towards the budget.
   private var single: ByteSlice?
+  private var share: RequestShare?
   private let requests: RequestQueue<Request>
   private let writer: ResponseWriterCore
   private let call: ServerCall
@@ -142,8 +141,10 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   }
 
   func halfClosed() {
-    if let message = single {
-      if message.count < Self.countedBytesMin { single = nil }
+    if let message = single.take() {
+      do { share = try RequestShare(message, as: Request.self, of: call.context, in: .watched) } catch {
+        return abort(error)
+      }
       pass(message)
     }
     requests.finish()
@@ -163,7 +164,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
 
   func closed(_ end: CallEnd) {
     if end != .finished { task?.cancel() }
-    (task, single) = (nil, nil)
+    (task, single, share) = (nil, nil, nil)
     let status = Status(end)
     requests.end(status)
     writer.close(status)

@@ -61,6 +61,7 @@ public final class Server: Sendable {
       LoopBound(ServerLoop(loop: loop, number: index, shared: shared), on: loop)
     }
     for budget in [MemoryBudget.received, .announced] { budget.setLimit(options.receivedBytesMax) }
+    for budget in [MemoryBudget.handled, .watched] { budget.setLimit(2 * options.receivedBytesMax) }
     for pace in SenderPace.allCases { MemoryBudget.admitted(at: pace).setLimit(options.receivedBytesMax / 32) }
   }
 

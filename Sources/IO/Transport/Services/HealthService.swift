@@ -59,8 +59,7 @@ public final class HealthService: Sendable {
       }
       call.reply(GrpcHealthV1.HealthCheckResponse(status: self.state.withLock { $0.status }))
     }
-    // A call keeps its request for good.
-    router.serverStreaming(GrpcHealthV1.Health.watch, requestBytesMax: 1024) { request, writer, _ in
+    router.serverStreaming(GrpcHealthV1.Health.watch) { request, writer, _ in
       for await status in self.watch(isKnown: self.services.contains(request.service)) {
         try await writer.write(GrpcHealthV1.HealthCheckResponse(status: status))
       }

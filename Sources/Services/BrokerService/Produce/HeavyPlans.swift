@@ -54,7 +54,7 @@ final class HeavyPlans {
 
   /// Counts `request` as waiting to be planned, until it is `release`d.
   func hold(_ request: NewswireV1.ProduceRequest) -> Load {
-    let copiedBytes = request.records.byteCount
+    let copiedBytes = request.records.byteCount + request.namesBytes
     let load = Load(copiedBytes: copiedBytes, bytes: copiedBytes + request.batches.count)
     CallContext.countAsReceived(copiedBytes)
     backlog.bytes.add(load.bytes, ordering: .relaxed)

@@ -248,4 +248,7 @@ final class ProduceStream: StreamHandler, DeferredWork {
 extension NewswireV1.ProduceRequest {
   /// The approximate size of the records in memory.
   var recordBytes: Int { batches.count + records.sizeMax }
+
+  /// The size of the fields that may be of any length until the request has been checked.
+  var namesBytes: Int { topic.utf8.count + topicID.count + transactionalID.utf8.count }
 }

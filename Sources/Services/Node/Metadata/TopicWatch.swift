@@ -2,10 +2,11 @@ internal import ClusterMetadata
 internal import Messages
 internal import Model
 
-/// Tracks what a `WatchTopics` caller has been told, to send only changes.
+/// Tracks what a `WatchTopics` caller has been told, to send only changes. That is an image of the metadata, which
+/// watchers share, so a watch takes no memory for its topics.
 struct TopicWatch {
   private typealias API = NewswireV1
-  /// The watched topics that may have changed, those that are gone, and the references to none.
+  /// The watched topics that may have changed, those that are gone, and the references that have just lost theirs.
   private typealias Survey = (wanted: [Topic], gone: [Topic], unknown: [NewswireV1.TopicReference])
   /// The maximum numbers of topics and partitions per message, to stay far below the message size limit.
   private static let topicsPerAnswer = 200
@@ -13,10 +14,8 @@ struct TopicWatch {
 
   private let request: NewswireV1.WatchTopicsRequest
   private let listener: String
-  private var told: [TopicID: Topic] = [:]
   /// The metadata last sent.
   private var before = MetadataImage()
-  private var missing: Set<NewswireV1.TopicReference> = []
   private var nodes: [NewswireV1.Node] = []
   private var wasOutOfTouch = false
 
@@ -29,15 +28,14 @@ struct TopicWatch {
   mutating func news(in image: MetadataImage, isOutOfTouch: Bool, isFirst: Bool) -> [NewswireV1.WatchTopicsResponse] {
     let haveBrokersChanged = image.brokers != before.brokers
     let (wanted, gone, unknown) =
-      request.topics.isEmpty ? surveyAll(in: image, haveBrokersChanged: haveBrokersChanged) : surveyNamed(in: image)
-    let changed = wanted.filter { told[$0.id] != $0 || haveBrokersChanged && hasOtherOfflineReplicas($0, in: image) }
+      request.topics.isEmpty
+      ? surveyAll(in: image, haveBrokersChanged: haveBrokersChanged) : surveyNamed(in: image, isFirst: isFirst)
+    let changed = wanted.filter {
+      before.topic($0.id) != $0 || haveBrokersChanged && hasOtherOfflineReplicas($0, in: image)
+    }
     before = image
-    let newlyUnknown = unknown.filter { !missing.contains($0) }
-    missing = Set(unknown)
-    for topic in gone { told[topic.id] = nil }
-    for topic in changed { told[topic.id] = topic }
 
-    let descriptions = changed.map { image.description(of: $0) } + newlyUnknown.map { image.topicDescription($0) }
+    let descriptions = changed.map { image.description(of: $0) } + unknown.map { image.topicDescription($0) }
     let nodesNow = image.nodeDescriptions(listener: listener)
     let nodesChanged = nodesNow != nodes
     nodes = nodesNow
@@ -84,17 +82,15 @@ struct TopicWatch {
     return (candidates.filter(isWanted), changes.deleted.filter(isWanted), [])
   }
 
-  private func surveyNamed(in image: MetadataImage) -> Survey {
-    var found: [Topic] = []
-    var unknown: [NewswireV1.TopicReference] = []
+  private func surveyNamed(in image: MetadataImage, isFirst: Bool) -> Survey {
+    var (found, gone, unknown): Survey = ([], [], [])
     var seen: Set<TopicID> = []
     for reference in request.topics {
-      guard let topic = image.topic(reference) else {
-        unknown.append(reference)
-        continue
-      }
-      if seen.insert(topic.id).inserted { found.append(topic) }
+      let (topic, former) = (image.topic(reference), before.topic(reference))
+      if let topic, seen.insert(topic.id).inserted { found.append(topic) }
+      if let former, former.id != topic?.id, seen.insert(former.id).inserted { gone.append(former) }
+      if topic == nil, isFirst || former != nil { unknown.append(reference) }
     }
-    return (found, told.values.filter { !seen.contains($0.id) }.sorted { $0.name < $1.name }, unknown)
+    return (found, gone.sorted { $0.name < $1.name }, unknown)
   }
 }

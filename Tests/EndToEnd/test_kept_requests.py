@@ -1,0 +1,83 @@
+"""Large requests that a node has to keep while their calls wait. They must neither exhaust its memory nor starve writes."""
+
+import contextlib
+import time
+
+import grpc
+import pytest
+
+from Harness.cluster import Cluster, hanging, peak_bytes
+from Harness.stubs import broker, groups, metadata, reason, types
+
+MIB = 1 << 20
+HUGE = "x" * 4_000_000
+
+
+@pytest.fixture
+def cluster(tmp_path):
+    """Its limits are an eighth of the usual ones."""
+    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "16MiB", "NEWSWIRE_LOOPS": "1"}
+    with Cluster(tmp_path, "--brokers", "2", environment=environment) as running:
+        running.create_topic("here", on=[1])
+        running.create_topic("there", 1000, on=[2])
+        yield running
+
+
+@contextlib.contextmanager
+def stays_small(cluster, node):
+    """Fifty of the huge requests would take twice as much."""
+    before = peak_bytes(cluster.pid(node))
+    yield
+    assert peak_bytes(cluster.pid(node)) - before < 100 * MIB
+
+
+def begin_fifty(method, request):
+    """Begins calls one after the other, so that the receive budget has room for each."""
+    calls = []
+    for _ in range(50):
+        calls.append(method.future(request() if callable(request) else request, timeout=60))
+        time.sleep(0.05)
+    return calls
+
+
+@pytest.mark.parametrize("method", ["ListOffsets", "Fetch"])
+def test_a_huge_name_next_to_a_partition_whose_leader_hangs(cluster, method):
+    request = getattr(broker, f"{method}Request")(partitions=[{"topic": "there"}, {"topic": HUGE}])
+    with hanging(cluster.pid("broker-2")), stays_small(cluster, "broker-1"):
+        for call in begin_fifty(getattr(cluster.broker(), method), request):
+            call.cancel()
+
+
+def test_heartbeats_that_wait_with_a_huge_name(cluster):
+    def heartbeat(number):
+        joined = cluster.groups().Heartbeat(groups.HeartbeatRequest(group=f"g{number}", member_id="m", topics=["here"]), timeout=60)
+        owned = [*joined.assignment, types.TopicPartitions(topic=HUGE)]
+        return groups.HeartbeatRequest(group=f"g{number}", member_id="m", member_epoch=joined.member_epoch, owned=owned, wait={"seconds": 5})
+
+    requests = iter([heartbeat(number) for number in range(50)])
+    with stays_small(cluster, "group-coordinator-1"):
+        errors = [call.exception() for call in begin_fifty(cluster.groups().Heartbeat, lambda: next(requests))]
+    assert {error and reason(error) for error in errors} == {None, "RESOURCE_EXHAUSTED"}
+
+
+def test_huge_names_that_wait_in_a_stream(cluster):
+    def requests():
+        yield from [broker.ProduceRequest(topic="there", records=[{"key": b"%d" % n} for n in range(3000)])] * 5
+        yield from [broker.ProduceRequest(topic=HUGE)] * 50
+
+    with hanging(cluster.pid("broker-2")), stays_small(cluster, "broker-1"), contextlib.suppress(grpc.RpcError):
+        list(cluster.broker().ProduceStream(requests(), timeout=3))
+
+
+@pytest.mark.parametrize("topics", [[{"topic": HUGE}], [{"topic_id": b"id"}] * 10_000], ids=["huge", "many"])
+def test_watches_are_limited_and_leave_room_for_others(cluster, topics):
+    node, watches = cluster.metadata("broker"), []
+    with pytest.raises(grpc.RpcError) as refused:
+        for _ in range(50):
+            watches.append(node.WatchTopics(metadata.WatchTopicsRequest(topics=topics), timeout=60))
+            while not next(watches[-1]).complete:
+                pass
+    assert reason(refused.value) == "RESOURCE_EXHAUSTED" and len(watches) > 1
+    assert next(node.WatchTopics(metadata.WatchTopicsRequest(topics=[{"topic": "here"}]), timeout=10)).complete
+    assert len(node.DescribeTopics(metadata.DescribeTopicsRequest(topics=[{"topic": "here"}] * 1000), timeout=10).topics) == 1000
+    cluster.broker().Produce(broker.ProduceRequest(topic="here", records=[{"value": bytes(900_000)}]), timeout=30)
