@@ -151,6 +151,13 @@ extension Configuration {
     #expect(found.count { $0.contains("NEWSWIRE_COORDINATORS") } == 1)
   }
 
+  @Test(
+    "an IPv6 address without quotes is explained",
+    arguments: ["coordinators:\n  - [::1]:9190\n", "listeners:\n  - name: a\n    bind: [::]:9191\n", "rack: [::1]:1\n"])
+  func unquotedAddress(text: String) {
+    #expect(problems(text).contains { $0.hasSuffix(#"an IPv6 address needs quotes: "[::1]:9191""#) })
+  }
+
   @Test("a wrong element is named with its own line")
   func elements() {
     #expect(

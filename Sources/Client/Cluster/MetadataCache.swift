@@ -242,7 +242,7 @@ struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
       guard let address = NodeAddress(String(trimmed)) else {
         throw NewswireError(
           .invalidClientConfiguration,
-          "\"\(String(trimmed))\" is not an address; write host:port, such as localhost:9191")
+          "\"\(String(trimmed))\" is not an address; write host:port, such as localhost:9191 or [::1]:9191")
       }
       addresses.append(address)
     }

@@ -38,7 +38,8 @@ public struct CertificateRequest: Sendable {
     validFrom: Timestamp? = nil
   ) throws(CertificateError) {
     for dnsName in dnsNames where !isDNSName(dnsName) {
-      throw CertificateError("\"\(dnsName.prefix(255))\" is not a host's name")
+      let hint = dnsName.first == "[" ? "; write an IPv6 address without brackets here" : ""
+      throw CertificateError("\"\(dnsName.prefix(255))\" is not a host's name\(hint)")
     }
     for address in addresses where !isAddress(address) {
       throw CertificateError("\"\(address.prefix(64))\" is not an IP address")

@@ -44,8 +44,10 @@ public final class ConnectAttempt {
             code: UV_ETIMEDOUT.rawValue, operation: "connect to \(self.target)",
             message: "no answer within \(timeout)")))
     }
-    if let address = try? SocketAddress(host: host, port: port) {
-      candidates = [address.withSockaddr { pointer, size in storage(of: pointer, size: size) }]
+    // RFC 6761 reserves that name for both loopback addresses, whatever a resolver says.
+    let numeric = (host == "localhost" ? ["127.0.0.1", "::1"] : [host]).compactMap { try? SocketAddress(host: $0, port: port) }
+    if !numeric.isEmpty {
+      candidates = numeric.map { $0.withSockaddr(storage(of:size:)) }
       tryNext()
     } else if let known = LateLookups.shared.take(target) {
       candidates = known

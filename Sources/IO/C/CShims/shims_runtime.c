@@ -49,6 +49,8 @@ int newswire_listen_tcp(const void *address, size_t length, int backlog) {
   int one = 1;
   int fd = newswire_tcp_socket(address, SOCK_NONBLOCK);
   if (fd < 0) return fd;
+  // "::" takes IPv4 too, whatever the system's default is.
+  if (sa->sa_family == AF_INET6) setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
   if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
       bind(fd, sa, (socklen_t)length) != 0 || listen(fd, backlog) != 0) {
     int error = errno;

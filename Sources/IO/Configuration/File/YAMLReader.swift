@@ -36,6 +36,7 @@ final class YAMLReader {
   private let diagnostics: OpaquePointer
   private let parser: OpaquePointer
   private let source: String
+  private let bytes: UnsafeRawBufferPointer
 
   /// The maximum nesting depth of lists and maps. A configuration needs three.
   private static let depthMax = 4
@@ -67,6 +68,7 @@ final class YAMLReader {
     self.diagnostics = diagnostics
     self.parser = parser
     self.source = source
+    self.bytes = bytes
     let start = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
     guard fy_parser_set_string(parser, start, bytes.count) == 0 else { preconditionFailure("out of memory") }
   }
@@ -175,6 +177,10 @@ final class YAMLReader {
   }
 
   private func complaint(line: Int, _ message: String) -> ConfigurationError {
-    ConfigurationError(source: source, line: line, message)
+    let text = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropFirst(max(0, line - 1)).first
+    // To YAML, the brackets of an IPv6 address are a list.
+    let hasAddress = text.map { zip($0, $0.dropFirst()).contains { $0 == (UInt8(ascii: "]"), UInt8(ascii: ":")) } }
+    let hint = hasAddress == true ? #"; an IPv6 address needs quotes: "[::1]:9191""# : ""
+    return ConfigurationError(source: source, line: line, message + hint)
   }
 }

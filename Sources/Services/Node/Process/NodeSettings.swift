@@ -140,8 +140,8 @@ public enum NodeKeys {
       guard !listeners.contains(where: { $0.name == listenerName }) else {
         throw configuration.complaint(about: key, "two listeners are named \"\(listenerName)\"")
       }
-      guard record[advertised]?.port != 0 else {
-        throw configuration.complaint(about: key, "\"\(listenerName)\" advertises port 0, which nobody can connect to")
+      if let endpoint = record[advertised], endpoint.port == 0 || ListenerSettings.wildcards.contains(endpoint.host) {
+        throw configuration.complaint(about: key, "\"\(listenerName)\" advertises \(endpoint), which nobody can connect to")
       }
       let address = try address(record.value(bind), of: key, in: configuration)
       listeners.append(ListenerSettings(name: listenerName, bind: address, advertised: record[advertised]))
@@ -152,6 +152,9 @@ public enum NodeKeys {
 
 /// A listener: the address it binds to, and the one it advertises.
 struct ListenerSettings: Hashable, Sendable {
+  /// The hosts that stand for all addresses of a machine.
+  static let wildcards = ["0.0.0.0", "::"]
+
   /// The listener's name. Callers are told the addresses that nodes advertise under the name of the listener they use.
   let name: String
   /// The numeric address to listen on.

@@ -278,7 +278,7 @@ struct RunningNode: Sendable {
     if let advertised = listener.advertised {
       return ListenerAddress(name: listener.name, host: advertised.host, port: UInt16(clamping: advertised.port))
     }
-    let isWildcard = ["0.0.0.0", "::"].contains(bound.host)
+    let isWildcard = ListenerSettings.wildcards.contains(bound.host)
     return ListenerAddress(
       name: listener.name, host: isWildcard ? hostName() : bound.host, port: UInt16(clamping: bound.port))
   }
