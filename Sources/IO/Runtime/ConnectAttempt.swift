@@ -45,7 +45,9 @@ public final class ConnectAttempt {
             message: "no answer within \(timeout)")))
     }
     // RFC 6761 reserves that name for both loopback addresses, whatever a resolver says.
-    let numeric = (host == "localhost" ? ["127.0.0.1", "::1"] : [host]).compactMap { try? SocketAddress(host: $0, port: port) }
+    let numeric = (host == "localhost" ? ["127.0.0.1", "::1"] : [host]).compactMap {
+      try? SocketAddress(host: $0, port: port)
+    }
     if !numeric.isEmpty {
       candidates = numeric.map { $0.withSockaddr(storage(of:size:)) }
       tryNext()

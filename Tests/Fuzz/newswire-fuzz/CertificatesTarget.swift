@@ -51,7 +51,8 @@ private func identify(_ bytes: UnsafeRawBufferPointer) {
   guard let pointer = d2i_X509(nil, &start, bytes.count) else { return }
   let certificate = X509Certificate(owning: pointer)
   let peer = PeerIdentity(
-    uriNames: certificate.uriNames, dnsNames: certificate.dnsNames, commonName: certificate.commonName, authority: .node)
+    uriNames: certificate.uriNames, dnsNames: certificate.dnsNames, commonName: certificate.commonName, authority: .node
+  )
   guard !(peer.uriNames + peer.dnsNames + ["\(peer)"]).contains(where: { $0.utf8.contains(0) }) else {
     fatalError("a name has a NUL")
   }

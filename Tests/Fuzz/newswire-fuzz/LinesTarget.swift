@@ -1,6 +1,6 @@
-import Model
 import Bytes
 import Glibc
+import Model
 import NewswireClient
 
 import enum Model.Base64

@@ -1,5 +1,5 @@
-internal import Model
 internal import Configuration
+internal import Model
 internal import NewswireClient
 
 /// `newswire cluster` and `newswire brokers`.

@@ -177,7 +177,8 @@ final class YAMLReader {
   }
 
   private func complaint(line: Int, _ message: String) -> ConfigurationError {
-    let text = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropFirst(max(0, line - 1)).first
+    let text = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropFirst(max(0, line - 1))
+      .first
     // To YAML, the brackets of an IPv6 address are a list.
     let hasAddress = text.map { zip($0, $0.dropFirst()).contains { $0 == (UInt8(ascii: "]"), UInt8(ascii: ":")) } }
     let hint = hasAddress == true ? #"; an IPv6 address needs quotes: "[::1]:9191""# : ""

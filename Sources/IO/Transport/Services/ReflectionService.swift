@@ -18,13 +18,16 @@ public struct ReflectionService: Sendable {
   public func register(on router: inout Router) {
     let own = [GrpcReflectionV1.ServerReflection.serviceName, GrpcReflectionV1Alpha.ServerReflection.serviceName]
     let services = router.services.union(own).intersection(index.services).sorted()
-    router.bidirectional(GrpcReflectionV1.ServerReflection.serverReflectionInfo, requestBytesMax: Self.requestBytesMax) { requests, writer, _ in
+    router.bidirectional(GrpcReflectionV1.ServerReflection.serverReflectionInfo, requestBytesMax: Self.requestBytesMax)
+    { requests, writer, _ in
       for try await request in requests {
         try await writer.write(answer(to: request, services: services))
       }
     }
     // The messages of both versions have the same encoding.
-    router.bidirectional(GrpcReflectionV1Alpha.ServerReflection.serverReflectionInfo, requestBytesMax: Self.requestBytesMax) { requests, writer, _ in
+    router.bidirectional(
+      GrpcReflectionV1Alpha.ServerReflection.serverReflectionInfo, requestBytesMax: Self.requestBytesMax
+    ) { requests, writer, _ in
       for try await request in requests {
         let same = try GrpcReflectionV1.ServerReflectionRequest(decoding: request.serialized)
         let answer = answer(to: same, services: services)

@@ -94,7 +94,8 @@ final class FetchOperation: CursorOwner {
     // A refused partition waits for the others, and its names may have megabytes.
     answers = request.partitions.map {
       API.FetchedPartition(
-        topic: $0.topic.cut(toBytes: TopicName.lengthMax), topicID: $0.topicID.count > 16 ? [] : $0.topicID, partition: $0.partition, highWatermark: -1, logStartOffset: -1,
+        topic: $0.topic.cut(toBytes: TopicName.lengthMax), topicID: $0.topicID.count > 16 ? [] : $0.topicID,
+        partition: $0.partition, highWatermark: -1, logStartOffset: -1,
         lastStableOffset: -1, nextOffset: $0.offset)
     }
     cursors = request.partitions.indices.map { cursor(at: $0, of: request) }

@@ -141,7 +141,8 @@ public enum NodeKeys {
         throw configuration.complaint(about: key, "two listeners are named \"\(listenerName)\"")
       }
       if let endpoint = record[advertised], endpoint.port == 0 || ListenerSettings.wildcards.contains(endpoint.host) {
-        throw configuration.complaint(about: key, "\"\(listenerName)\" advertises \(endpoint), which nobody can connect to")
+        throw configuration.complaint(
+          about: key, "\"\(listenerName)\" advertises \(endpoint), which nobody can connect to")
       }
       let address = try address(record.value(bind), of: key, in: configuration)
       listeners.append(ListenerSettings(name: listenerName, bind: address, advertised: record[advertised]))
