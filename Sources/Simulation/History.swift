@@ -79,6 +79,7 @@ public final class History {
   }
 
   private var places: [TopicPartition] { keptPlaces + cleanedPlaces }
+  private var placesWithGroup: [TopicPartition] { places + (groupPlace.map { [$0] } ?? []) }
 
   /// The partition that holds the group's records.
   private var groupPlace: TopicPartition? {
@@ -180,7 +181,7 @@ public final class History {
     }
     guard world.violations.isEmpty else { return }
     if let (place, words) = firstDelay() { return world.violate("Progress", place, "after all was healed, \(words)") }
-    for place in places {
+    for place in placesWithGroup {
       guard let epoch = cluster.coordinator?.image.partition(place)?.leaderEpoch else { continue }
       for (broker, replica) in replicas(of: place) {
         world.checker.settled(place, in: epoch, at: broker, replica.storage)
@@ -218,7 +219,7 @@ public final class History {
     for (place, offset) in ends where offset < world.checker.committedEnd(place) {
       return (place, "the consumer of \(place) is at \(offset), not \(world.checker.committedEnd(place))")
     }
-    for place in places {
+    for place in placesWithGroup {
       let end = world.checker.committedEnd(place)
       if place.topic == topic, !members.isEmpty, !members.contains(where: { $0.position(place) == end }) {
         let words = "no member of the group has read \(place) to its end \(end)"

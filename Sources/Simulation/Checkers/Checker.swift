@@ -183,7 +183,7 @@ final class Checker {
 
   // MARK: Clients
 
-  /// Checks an acks=all answer: every in-sync replica must hold the batches, starting at `offset` if the answer
+  /// Checks an acks=all answer: a high watermark must have passed the batches, starting at `offset` if the answer
   /// contains one.
   func acknowledged(_ place: TopicPartition, in epoch: LeaderEpoch, at offset: Offset?, _ batches: [RecordBatchHeader])
   {
@@ -198,8 +198,8 @@ final class Checker {
       guard isThere else {
         return world.violate(
           "AckedIsDurable", place,
-          "an answer for \(offset.map { "\($0)" } ?? "a duplicate") of \(place) went out before all of it was on all "
-            + "in-sync replicas")
+          "an answer for \(offset.map { "\($0)" } ?? "a duplicate") of \(place) went out before a high watermark had passed it"
+        )
       }
     }
   }

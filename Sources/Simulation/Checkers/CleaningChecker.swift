@@ -34,10 +34,10 @@ final class CleaningChecker {
 
   init(_ world: World) { self.world = world }
 
-  /// Starts checking a partition if its topic's settings lead to cleaning during a run.
+  /// Starts checking a partition. One that is never cleaned must keep its beginning.
   func watch(_ place: TopicPartition, _ configuration: TopicConfiguration) {
     let era = Era(place: place, number: 0)
-    guard pasts[era] == nil, configuration.isCleanedInHistories else { return }
+    guard pasts[era] == nil else { return }
     pasts[era] = Past(configuration: configuration)
   }
 

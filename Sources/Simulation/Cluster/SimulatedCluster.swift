@@ -162,9 +162,12 @@ final class SimulatedCluster {
     world.after(startAfter, nil) { [unowned self] in startCoordinator() }
   }
 
-  func crashGroupCoordinator(_ process: GroupCoordinatorProcess, startAfter: Duration) {
+  func crashGroupCoordinator(_ process: GroupCoordinatorProcess, noticedAfter: Duration? = nil, startAfter: Duration) {
     guard process.isAlive, let machine = groupMachines.first(where: { $0.id == process.id }) else { return }
     process.die()
+    if let noticedAfter {
+      world.after(noticedAfter, nil) { [unowned self] in coordinator?.lost(.groupCoordinator(machine.id)) }
+    }
     world.after(startAfter, nil) { [unowned self] in start(machine) }
   }
 

@@ -124,7 +124,21 @@ final class SimulatedLog {
         file: "\(found.start)", position: found.start.position, finding: "\(first.place) is where it was written")
     }
     while let last = known.last, last.header.nextOffset > found.nextOffset { known.removeLast() }
+    // These are the batches as they were written, but a real broker sends what is in the file.
+    if let wrong = known.first(where: isDamagedOnDisk) {
+      world.violate("LogsAgree", nil, "a read has not noticed the damage of the batch at \(wrong.place)")
+    }
     return known
+  }
+
+  /// Leaves out the leader epoch, which no checksum covers.
+  private func isDamagedOnDisk(_ batch: Stored) -> Bool {
+    guard disk.spoiled[batch.place] != nil, let file = disk.files[LogFile.records(batch.place.segment).name] else {
+      return false
+    }
+    return zip(batch.bytes.indices, file.current.dropFirst(batch.place.position)).contains { index, byte in
+      byte != batch.bytes[index] && !(12..<16).contains(index)
+    }
   }
 
   /// The batches from `offset` on that end at or before `limit`: at least one, and more up to `bytesMax` bytes.

@@ -139,6 +139,9 @@ final class FaultInjector {
   private func blackOut(_ chance: inout Seeded) -> String? {
     for machine in cluster.machines { _ = crash(machine, withPower: true, &chance) }
     cluster.crashCoordinator(withPower: true, startAfter: chance.milliseconds(20...3000))
+    for process in cluster.groupCoordinators {
+      cluster.crashGroupCoordinator(process, startAfter: chance.milliseconds(20...3000))
+    }
     return "all without power"
   }
 
@@ -161,7 +164,8 @@ final class FaultInjector {
     guard let process = cluster.groupCoordinators.randomElement(using: &chance), !process.isPaused else { return nil }
     let duration = chance.milliseconds(100...9000)
     if chance.chance(0.5) { return "group coordinator \(process.id) stands still for \(pause(process, duration))" }
-    cluster.crashGroupCoordinator(process, startAfter: duration)
+    let noticedAfter = chance.chance(0.7) ? chance.milliseconds(1...50) : nil
+    cluster.crashGroupCoordinator(process, noticedAfter: noticedAfter, startAfter: duration)
     return "group coordinator \(process.id) killed for \(duration)"
   }
 
@@ -252,13 +256,12 @@ final class FaultInjector {
     let batch = replica.storage.batches.randomElement(using: &chance)
     let startAfter = chance.milliseconds(20...1500)
     cluster.crash(machine, withPower: false, noticedAfter: nil, startAfter: startAfter)
-    if chance.chance(0.2) {
-      guard disk.flip(.manifest, using: &chance) else { return nil }
-      return "a bit flips in the manifest of \(replica.place) of broker \(machine.id), killed for \(startAfter)"
+    let killed = "broker \(machine.id) killed for \(startAfter)"
+    if chance.chance(0.2), disk.flip(.manifest, using: &chance) {
+      return "\(killed), and a bit flips in the manifest of \(replica.place)"
     }
-    guard let batch, disk.spoil(batch.bytes, at: batch.place, using: &chance) else { return nil }
-    return "a bit flips in a batch of \(replica.place) at \(batch.place.offset) of broker \(machine.id), killed for "
-      + "\(startAfter)"
+    guard let batch, disk.spoil(batch.bytes, at: batch.place, using: &chance) else { return killed }
+    return "\(killed), and a bit flips in a batch of \(replica.place) at \(batch.place.offset)"
   }
 
   private func replaceDisk(_ machine: BrokerProcess.Machine, _ chance: inout Seeded) -> String? {

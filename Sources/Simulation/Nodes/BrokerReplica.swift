@@ -169,19 +169,18 @@ final class BrokerReplica {
   }
 
   /// Reports damage to the coordinator after a failed read.
-  func found(_ failure: LogFailure) {
+  func found(_ failure: LogFailure) { found(failure, end: storage.reach) }
+
+  private func found(_ failure: LogFailure, end: OffsetAndEpoch) {
     guard case .damaged = failure, storage.disk.isSpoiled else {
       return world.violate("LogsAgree", place, "broker \(broker.id) cannot read its log: \(failure)")
     }
-    reportDamage(failure.refusal(partition.name))
+    reportDamage(failure.refusal(partition.name), end: end)
   }
 
-  private func reportDamage(_ refusal: Refusal) {
-    let epoch = assignment.state.leaderEpoch
-    let reach = storage.reach
-    let isCredible = reach.lastEpoch.map { $0 <= epoch } ?? false
+  private func reportDamage(_ refusal: Refusal, end: OffsetAndEpoch) {
     let damage = ReplicaDamage(
-      refusal, end: isCredible ? reach : .nothing, leaderEpoch: epoch, registration: partition.own.epoch)
+      refusal, end: end, leaderEpoch: assignment.state.leaderEpoch, registration: partition.own.epoch)
     broker.directory.report(damage, of: place)
   }
 
@@ -189,7 +188,7 @@ final class BrokerReplica {
   func misplaced(_ refusal: Refusal, _ assignment: ReplicaAssignment) {
     world.count(.replicasMisplaced)
     self.assignment = assignment
-    reportDamage(refusal)
+    reportDamage(refusal, end: storage.reach)
     if !assignment.state.members.contains(broker.id) { takeOutOfService(refusal) }
   }
 
@@ -327,8 +326,9 @@ final class BrokerReplica {
     case .moveLogStart(let start):
       if let epoch = partition.leaderEpoch { world.cleaningChecker.startMoved(place, to: start, in: epoch) }
       storage.deleteRecords(before: start, now: broker.timestamp)
-    case .reportDamage(let refusal) where storage.disk.mayBeOutdated: reportDamage(refusal)
-    case .reportDamage(let refusal): found(.damaged(file: "\(place)", position: nil, finding: refusal.message))
+    case .reportDamage(let refusal) where storage.disk.mayBeOutdated: reportDamage(refusal, end: .nothing)
+    case .reportDamage(let refusal):
+      found(.damaged(file: "\(place)", position: nil, finding: refusal.message), end: .nothing)
     }
   }
 

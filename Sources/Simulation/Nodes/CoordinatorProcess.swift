@@ -121,14 +121,19 @@ final class CoordinatorProcess: Process {
 
   /// Tries to connect to the process.
   private func probe(_ process: RegisteredProcess) {
-    guard case .broker(let id, _) = process else { return handle(.processProbed(process, .unclear)) }
-    let address = Address.broker(id)
+    let address: Address =
+      switch process {
+      case .broker(let id, _): .broker(id)
+      case .groupCoordinator(let id, _): .groupCoordinator(id)
+      }
     world.after(world.milliseconds(1...300), self) { [self] in
       let finding: ProbeFinding
       if world.network.isCut(from: self.address, to: address) || world.network.isCut(from: address, to: self.address) {
         finding = .unclear
       } else if let broker = world.process(at: address) as? BrokerProcess {
         finding = broker.isPaused ? .unclear : .answered(incarnation: broker.incarnation)
+      } else if let owner = world.process(at: address) as? GroupCoordinatorProcess {
+        finding = owner.isPaused ? .unclear : .answered(incarnation: owner.incarnation)
       } else {
         finding = .refused
       }

@@ -15,7 +15,7 @@ final class GroupCoordinatorProcess: MetadataFollower {
   }
 
   let id: GroupCoordinatorID
-  private let incarnation: UUID128
+  let incarnation: UUID128
   private var epoch: GroupCoordinatorEpoch?
   private var shards: [PartitionIndex: SimulatedShard] = [:]
   private var topics = GroupTopics()
