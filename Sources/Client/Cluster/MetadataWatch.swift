@@ -16,6 +16,8 @@ final class MetadataWatch {
 
   private unowned let link: ClusterLink
   private var topics: Set<String> = []
+  /// True once the topics are too many to name, for this client or for a node.
+  private var coversAll = false
   private var generation = 0
   private var call: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse>?
   private var timer: LoopTimer?
@@ -40,7 +42,8 @@ final class MetadataWatch {
   /// Adds a topic to the watch, unless that already covers all topics.
   func include(_ topic: String) {
     // One malformed name would have the whole request refused.
-    guard topics.count <= Self.topicsMax, (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
+    guard !coversAll, (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
+    coversAll = topics.count > Self.topicsMax
     if timer == nil { open(after: gathering) }
   }
 
@@ -69,7 +72,7 @@ final class MetadataWatch {
     let fresh: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse> =
       link.channel(watched).open(NewswireV1.Metadata.watchTopics, handler: handler)
     call = fresh
-    let references = topics.count > Self.topicsMax ? [] : topics.sorted().map { NewswireV1.TopicReference(topic: $0) }
+    let references = coversAll ? [] : topics.sorted().map { NewswireV1.TopicReference(topic: $0) }
     fresh.send(.init(topics: references, includeInternal: true))
     fresh.finishSending()
   }
@@ -115,8 +118,9 @@ final class MetadataWatch {
     link.apply(update)
   }
 
-  private func ended() {
+  private func ended(_ status: Status) {
     call = nil
+    if status.code == .resourceExhausted { coversAll = true }
     failures += 1
     link.replaceInformant(watched)
     guard timer == nil, !link.isClosed else { return }
@@ -138,6 +142,6 @@ final class MetadataWatch {
     func onHeaders(_ metadata: Metadata) {}
     func onMessage(_ message: NewswireV1.WatchTopicsResponse) { current?.received(message) }
     func onWritable() {}
-    func onClosed(_ status: Status) { current?.ended() }
+    func onClosed(_ status: Status) { current?.ended(status) }
   }
 }

@@ -359,6 +359,21 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("a client whose watch finds no room watches all topics, and so hears of new partitions")
+  func refusedWatch() async throws {
+    let (cluster, client) = try await filled(1)
+    cluster.state.withLock { $0.refusesNamedWatches = true }
+    let reader = try cluster.client()
+    var records = reader.consumer().records("t").makeAsyncIterator()
+    #expect(try await records.next()?.offset == 0)
+    cluster.grow("t")
+    let writer = try cluster.client()
+    try await writer.producer().send(ProducerRecord(topic: "t", partition: 1, value: "later"))
+    #expect(try await records.next()?.partition == 1)
+    for each in [client, reader, writer] { await each.close() }
+    await cluster.stop()
+  }
+
   @Test("a client that only administers finds a node at its new address")
   func movedNode() async throws {
     let cluster = try await FakeCluster(brokers: 2)

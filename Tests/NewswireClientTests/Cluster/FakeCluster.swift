@@ -50,6 +50,8 @@ final class FakeCluster: Sendable {
     var version: Int64 = 1
     /// Brokers that have been cut off from the cluster since before its first topic.
     var cutOff: Set<Int32> = []
+    /// True if there is no room for watches that name their topics.
+    var refusesNamedWatches = false
     var faults: [Fault] = []
     var producerIDs: Int64 = 0
     /// Batches that are larger are refused.

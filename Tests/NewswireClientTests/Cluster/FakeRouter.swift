@@ -36,13 +36,15 @@ extension FakeCluster {
       return .init(topics: found, metadataOffset: version)
     }
     router.serverStreaming(NewswireV1.Metadata.watchTopics) { [self] request, writer, _ in
+      let names = request.topics.isEmpty ? nil : request.topics.map(\.topic)
+      if names != nil, state.withLock({ $0.refusesNamedWatches }) { throw refusal(.resourceExhausted) }
       var seen: Int64 = -1
       while !Task.isCancelled {
         let version = state.withLock { $0.version }
         if version != seen, state.withLock({ !$0.cutOff.contains(id) }) {
           seen = version
           try await writer.write(
-            .init(topics: topics(request.topics.map(\.topic)), nodes: nodes, complete: true, metadataOffset: version))
+            .init(topics: topics(names), nodes: nodes, complete: true, metadataOffset: version))
         }
         try await Task.sleep(for: .milliseconds(2))
       }
