@@ -58,6 +58,8 @@ def test_heartbeats_that_wait_with_a_huge_name(cluster):
     with stays_small(cluster, "group-coordinator-1"):
         errors = [call.exception() for call in begin_fifty(cluster.groups().Heartbeat, lambda: next(requests))]
     assert {error and reason(error) for error in errors} == {None, "RESOURCE_EXHAUSTED"}
+    # Their memory counts no longer.
+    cluster.groups().Heartbeat(heartbeat(50), timeout=60)
 
 
 def test_huge_names_that_wait_in_a_stream(cluster):

@@ -1,5 +1,7 @@
 """The services that every node offers: health and reflection."""
 
+import contextlib
+
 import grpc
 import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool
@@ -43,7 +45,12 @@ def test_watches_with_huge_requests_cannot_fill_a_nodes_memory(tmp_path):
         assert caught.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED and len(watches) > 1
         for watch in watches:
             watch.cancel()
-        until("room", lambda: health(small, "broker").Check.future(ask("a" * 4_000_000)).code() != caught.value.code())
+
+        def is_admitted():
+            with contextlib.suppress(grpc.RpcError):
+                return next(health(small, "broker").Watch(ask("a" * 4_000_000), timeout=10))
+
+        until("room", is_admitted)
 
 
 @pytest.mark.parametrize("role", SERVICES)

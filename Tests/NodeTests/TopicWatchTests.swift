@@ -43,6 +43,29 @@ struct TopicWatchTests {
     #expect(watch.news(in: image, isOutOfTouch: false, isFirst: false).isEmpty)
   }
 
+  @Test("a named topic is told once when it is missing, comes, is replaced and goes")
+  mutating func named() throws {
+    let (first, second) = (UUID128(high: 1, low: 1), UUID128(high: 2, low: 1))
+    watch = TopicWatch(request: .init(topics: [.init(topic: "topic-1"), .init(topicID: first.bytes)]), listener: "")
+    func news(isFirst: Bool = false) -> [[[UInt8]]] {
+      let answers = watch.news(in: image, isOutOfTouch: false, isFirst: isFirst)
+      let topics = answers.flatMap(\.topics)
+      let (found, missing) = (topics.filter { $0.error == nil }, topics.filter { $0.error != nil })
+      return [found.map(\.topicID), missing.map(\.topicID), answers.flatMap(\.deletedTopics).map(\.topicID)]
+    }
+    #expect(news(isFirst: true) == [[], [[], first.bytes], []])
+    try create(2, partitions: 1, on: 1)
+    #expect(news() == [[], [], []])
+    try create(1, partitions: 1, on: 1)
+    #expect(news() == [[first.bytes], [], []])
+    apply(.topicDeleted(first))
+    apply(.topicCreated(second, try TopicName("topic-1"), overrides: [:]))
+    #expect(news() == [[second.bytes], [first.bytes], [first.bytes]])
+    apply(.topicDeleted(second))
+    #expect(news() == [[], [[]], [second.bytes]])
+    #expect(news() == [[], [], []])
+  }
+
   @Test("a replica that goes offline or comes back is news, even if its partition has not changed")
   mutating func offline() throws {
     let registration = BrokerRegistration(

@@ -96,10 +96,10 @@ struct TCPTests {
     }
   }
 
-  @Test("a name is resolved before connecting")
-  func names() async throws {
+  @Test("a name is resolved before connecting", arguments: ["localhost", "127.1"])
+  func names(host: String) async throws {
     try await withEchoServer(loops: 1) { group, port in
-      let socket = try await connect(group.loops[0], host: "localhost", port: port)
+      let socket = try await connect(group.loops[0], host: host, port: port)
       #expect(try await socket.run { $0.remoteAddress } == "127.0.0.1:\(port)")
     }
   }

@@ -80,7 +80,7 @@ final class SessionEnd: HTTP2SessionDelegate {
   private(set) var session: HTTP2Session!
   private(set) var requests: [(stream: HTTP2Stream, headers: [String: String], handler: RecordingHandler)] = []
   private(set) var pongs: [UInt64] = []
-  private(set) var goAways: [(lastStreamID: Int32, code: UInt32)] = []
+  private(set) var goAways: [Int32] = []
   private(set) var settingsCount = 0
   /// How many pieces were received directly at their destination.
   private(set) var placedCount = 0
@@ -101,7 +101,7 @@ final class SessionEnd: HTTP2SessionDelegate {
   func streamEnded() {}
   func settingsReceived() { settingsCount += 1 }
   func pingAnswered(_ opaque: UInt64) { pongs.append(opaque) }
-  func goAwayReceived(lastStreamID: Int32, code: UInt32, debugText: String) { goAways.append((lastStreamID, code)) }
+  func goAwayReceived(lastStreamID: Int32, debugText: String) { goAways.append(lastStreamID) }
 
   /// All pending output.
   func output(_ bufferBytes: Int = 512 << 10) -> [UInt8] {

@@ -127,7 +127,7 @@ public final class EventLoop: SerialExecutor, TaskExecutor, @unchecked Sendable 
     return clock == 0 ? .zero : Runtime.processorTime(clock)
   }
 
-  /// Runs `job` on the loop after all jobs that this thread has handed over earlier, even when called on the loop itself.
+  /// Runs `job` on the loop after the jobs that this thread has handed over earlier, even if that is the loop's own.
   public func execute(_ job: @escaping @Sendable () -> Void) {
     enqueue(.closure(job))
   }

@@ -35,7 +35,7 @@ public struct LoopBound<Value>: @unchecked Sendable {
     }
   }
 
-  /// Runs `body` on the loop after everything that this thread has handed over earlier, even when called on the loop itself.
+  /// Runs `body` on the loop after what this thread has handed over earlier, even if that is the loop's own.
   public func enqueue(_ body: @escaping @Sendable (Value) -> Void) { loop.execute { body(self.value) } }
 
   /// Runs `body` on the loop and returns its result. Throws if the loop has been stopped.

@@ -198,8 +198,8 @@ final class Checker {
       guard isThere else {
         return world.violate(
           "AckedIsDurable", place,
-          "an answer for \(offset.map { "\($0)" } ?? "a duplicate") of \(place) went out before a high watermark had passed it"
-        )
+          "an answer for \(offset.map { "\($0)" } ?? "a duplicate") of \(place) went out before a high "
+            + "watermark had passed it")
       }
     }
   }

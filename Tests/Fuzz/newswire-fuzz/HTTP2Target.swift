@@ -97,7 +97,7 @@ final class ConnectionEnd: HTTP2SessionDelegate {
   func streamEnded() {}
   func settingsReceived() {}
   func pingAnswered(_ opaque: UInt64) {}
-  func goAwayReceived(lastStreamID: Int32, code: UInt32, debugText: String) {}
+  func goAwayReceived(lastStreamID: Int32, debugText: String) {}
 }
 
 extension HeaderBlock {

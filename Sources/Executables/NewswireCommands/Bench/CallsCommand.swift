@@ -115,22 +115,13 @@ enum CallsCommand {
   ) async throws -> Channel {
     let nodes = try await client.admin.describeCluster().nodes
     guard let broker = nodes.first(where: { $0.role == .broker && $0.state == .active }),
-      let colon = broker.address.lastIndex(of: ":"),
-      let port = Int(broker.address[broker.address.index(after: colon)...])
+      let (host, port) = HostPort.split(broker.address)
     else { throw CommandError("the cluster has no active broker") }
-    let host = broker.address[..<colon].trimming("[", "]")
     var tls: TLSContext?
     if case .tls(let authority, let certificate, let key) = configuration.security {
       tls = try TLSContext(
         .client, TLSConfiguration(certificatePath: certificate, keyPath: key, nodeAuthorityPath: authority))
     }
     return Channel(host: host, port: port, tls: tls, loop: loop)
-  }
-}
-
-extension Substring {
-  /// Removes one leading and one trailing character if both are present, such as the brackets around an IPv6 address.
-  fileprivate func trimming(_ first: Character, _ last: Character) -> String {
-    hasPrefix(String(first)) && hasSuffix(String(last)) ? String(dropFirst().dropLast()) : String(self)
   }
 }

@@ -177,11 +177,14 @@ final class YAMLReader {
   }
 
   private func complaint(line: Int, _ message: String) -> ConfigurationError {
-    let text = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropFirst(max(0, line - 1))
-      .first
+    let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+    let text = String(decoding: lines.dropFirst(max(0, line - 1)).first ?? bytes[..<0], as: UTF8.self)
     // To YAML, the brackets of an IPv6 address are a list.
-    let hasAddress = text.map { zip($0, $0.dropFirst()).contains { $0 == (UInt8(ascii: "]"), UInt8(ascii: ":")) } }
-    let hint = hasAddress == true ? #"; an IPv6 address needs quotes: "[::1]:9191""# : ""
+    let isUnquoted = text.split(separator: " ").contains { word in
+      word.hasPrefix("[") && !word.contains { "\"'".contains($0) }
+        && zip(word, word.dropFirst()).contains { $0 == ("]", ":") }
+    }
+    let hint = isUnquoted ? #"; an IPv6 address needs quotes: "[::1]:9191""# : ""
     return ConfigurationError(source: source, line: line, message + hint)
   }
 }

@@ -282,7 +282,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
     }
   }
 
-  func goAwayReceived(lastStreamID: Int32, code: UInt32, debugText: String) {
+  func goAwayReceived(lastStreamID: Int32, debugText: String) {
     owner?.goAwayReceived(self, debugText: debugText)
   }
 }

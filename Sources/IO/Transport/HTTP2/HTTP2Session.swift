@@ -537,7 +537,7 @@ extension HTTP2Session {
     let goAway = frame.pointee.goaway
     let text = UnsafeBufferPointer(start: goAway.opaque_data, count: min(goAway.opaque_data_len, 256))
     delegate?.goAwayReceived(
-      lastStreamID: goAway.last_stream_id, code: goAway.error_code, debugText: String(decoding: text, as: UTF8.self))
+      lastStreamID: goAway.last_stream_id, debugText: String(decoding: text, as: UTF8.self))
   }
 
   private func count(_ kind: AbuseGuard.Kind, _ what: String) {

@@ -90,5 +90,5 @@ protocol HTTP2SessionDelegate: AnyObject {
   /// The peer answered a ping.
   func pingAnswered(_ opaque: UInt64)
   /// The peer accepts no streams above `lastStreamID`.
-  func goAwayReceived(lastStreamID: Int32, code: UInt32, debugText: String)
+  func goAwayReceived(lastStreamID: Int32, debugText: String)
 }

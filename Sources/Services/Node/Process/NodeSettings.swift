@@ -77,7 +77,8 @@ public enum NodeKeys {
   /// The maximum number of bytes received but not yet processed.
   public static let receivedBytesMax = ConfigurationKey(
     "limits.received-bytes", .size((16 << 20)...(1 << 40)), example: "128MiB",
-    meaning: "The maximum size of all requests held in memory. Beyond it, large ones are refused for a while. "
+    meaning: "The maximum size of all received requests in memory. Beyond it, large ones are refused for a while. "
+      + "Decoded ones for administration and groups may take twice as much again, and so may those of watches. "
       + "If not set, 16MiB for each event loop, and at least 128MiB.")
 
   /// The grace period for calls when the node stops.
