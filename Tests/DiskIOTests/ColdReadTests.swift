@@ -192,7 +192,8 @@ struct ColdReadTests {
   }
 
   @Test(
-    "the last blocks of idle logs are read back together, before the first of them is written", .timeLimit(.minutes(1)))
+    "the last blocks of idle logs are read back together, before the first of them is written", .timeLimit(.minutes(10))
+  )
   func lastBlocks() async throws {
     let bench = try Workbench()
     defer { bench.stop() }

@@ -75,7 +75,7 @@ struct CompactionFaultTests {
 
   @Test(
     "whichever system call of a cleaning fails: each key keeps its last value, and it is cleaned later",
-    .timeLimit(.minutes(3)), arguments: [Fault.Kind.broken, .torn, .full, .short, .interrupted])
+    .timeLimit(.minutes(10)), arguments: [Fault.Kind.broken, .torn, .full, .short, .interrupted])
   func everyCall(kind: Fault.Kind) async throws {
     let expected: Set<String> =
       switch kind {

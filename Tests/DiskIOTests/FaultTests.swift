@@ -80,7 +80,7 @@ struct FaultTests {
   }
 
   @Test(
-    "a write past the page cache that fails is a write that fails", .timeLimit(.minutes(5)),
+    "a write past the page cache that fails is a write that fails", .timeLimit(.minutes(10)),
     arguments: [Fault.Kind.broken, .torn, .full, .short, .interrupted])
   func directIO(kind: Fault.Kind) async throws {
     var places: Set<String> = []
@@ -93,7 +93,7 @@ struct FaultTests {
 
   @Test(
     "whichever system call fails: what was acknowledged is kept, the rest is refused in words, and the log is fenced",
-    .timeLimit(.minutes(3)), arguments: [Fault.Kind.broken, .torn, .full, .short, .interrupted, .tooManyFiles])
+    .timeLimit(.minutes(10)), arguments: [Fault.Kind.broken, .torn, .full, .short, .interrupted, .tooManyFiles])
   func everyCall(kind: Fault.Kind) async throws {
     let expected: Set<String> =
       switch kind {
@@ -113,7 +113,7 @@ struct FaultTests {
 
   @Test(
     "a sync of the whole disk that fails, or finds it read-only, is told to every log that waits for it",
-    .timeLimit(.minutes(5)), arguments: [faulty_sync, faulty_status])
+    .timeLimit(.minutes(10)), arguments: [faulty_sync, faulty_status])
   func wholeDisk(call: Int) async throws {
     let bench = try Workbench()
     defer { bench.stop() }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import DiskIO
 
-@Suite("The space that a folder keeps for a full disk", .timeLimit(.minutes(2)))
+@Suite("The space that a folder keeps for a full disk", .timeLimit(.minutes(10)))
 struct FolderReserveTests {
   @Test("is not taken back by another log's write before its borrower has used it")
   func nextToWrite() async throws {

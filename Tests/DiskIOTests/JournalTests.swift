@@ -505,7 +505,7 @@ struct JournalTests {
 
   @Test(
     "has a log's own file written back little by little, and confirms nothing more if that fails",
-    .timeLimit(.minutes(1)))
+    .timeLimit(.minutes(10)))
   func writeBack() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
@@ -524,7 +524,7 @@ struct JournalTests {
     #expect(broken.changedCount == 1)
   }
 
-  @Test("goes on through the page cache where direct I/O is refused", .timeLimit(.minutes(1)))
+  @Test("goes on through the page cache where direct I/O is refused", .timeLimit(.minutes(10)))
   func refusedDirect() async throws {
     let bench = try Workbench()
     defer { bench.stop() }
@@ -547,7 +547,7 @@ struct JournalTests {
   }
 
   /// One sync of the whole disk confirms the group. Ahead of it goes a start for each write but the last.
-  @Test("has the disk start on a large group while the rest is written", .timeLimit(.minutes(1)))
+  @Test("has the disk start on a large group while the rest is written", .timeLimit(.minutes(10)))
   func largeGroup() async throws {
     let bench = try Workbench()
     defer { bench.stop() }

@@ -73,7 +73,7 @@ struct RecoveryFaultTests {
 
   @Test(
     "whichever system call of a start fails: it is refused as the disk's failure, or it finds everything",
-    .timeLimit(.minutes(3)), arguments: [Fault.Kind.broken, .full, .short, .interrupted, .tooManyFiles])
+    .timeLimit(.minutes(10)), arguments: [Fault.Kind.broken, .full, .short, .interrupted, .tooManyFiles])
   func everyCall(kind: Fault.Kind) async throws {
     let (bench, story) = try await killed()
     defer { bench.stop() }

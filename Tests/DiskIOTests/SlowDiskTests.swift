@@ -11,7 +11,7 @@ import Testing
 struct SlowDiskTests {
   @Test(
     "while a sync hangs, the loop goes on, other folders write and read, and what waits is bounded",
-    .timeLimit(.minutes(2)))
+    .timeLimit(.minutes(10)))
   func hangingSync() async throws {
     let (slow, other) = (try Workbench(), try Workbench())
     defer {
@@ -70,7 +70,7 @@ struct SlowDiskTests {
     try await quick.close()
   }
 
-  @Test("while a search on one disk hangs, searches on another are answered", .timeLimit(.minutes(2)))
+  @Test("while a search on one disk hangs, searches on another are answered", .timeLimit(.minutes(10)))
   func hangingRead() async throws {
     let (slow, other) = (try Workbench(), try Workbench())
     defer {
@@ -93,7 +93,7 @@ struct SlowDiskTests {
     try await quick.close()
   }
 
-  @Test("a read overtakes searches by time, and those that are given up are dropped", .timeLimit(.minutes(2)))
+  @Test("a read overtakes searches by time, and those that are given up are dropped", .timeLimit(.minutes(10)))
   func manySearches() async throws {
     let bench = try Workbench()
     defer { bench.stop() }

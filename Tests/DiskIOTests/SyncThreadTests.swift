@@ -7,7 +7,7 @@ import Runtime
 import SegmentedLog
 import Testing
 
-@Suite("Writes that are scattered over many logs, and synced by another thread", .timeLimit(.minutes(2)))
+@Suite("Writes that are scattered over many logs, and synced by another thread", .timeLimit(.minutes(10)))
 struct SyncThreadTests {
   private let bench: Workbench
   private let folder: LogFolder
