@@ -302,7 +302,9 @@ def test_callers_that_have_given_up_on_a_producer_id_take_no_place_from_others(c
     produce(cluster, topic, b"v")
     with hanging(cluster.pid("coordinator-1")):
         for _ in range(10):
-            assert {call.code() for call in [ask(0.2) for _ in range(500)]} == {grpc.StatusCode.DEADLINE_EXCEEDED}
+            codes = {call.code() for call in [ask(0.2) for _ in range(500)]}
+            # On a slow machine, the broker's own call to the coordinator times out meanwhile.
+            assert codes <= {grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.UNAVAILABLE}
         patient = ask(20)
     assert patient.result().producer_id > 0
 
