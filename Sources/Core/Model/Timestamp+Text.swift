@@ -9,15 +9,11 @@ extension Timestamp {
     let day = dayOfYear - (153 * monthFromMarch + 2) / 5 + 1
     let month = monthFromMarch < 10 ? monthFromMarch + 3 : monthFromMarch - 9
     let year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
-    let date = "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))"
-    let clock = "\(padded(inDay / 3_600_000, 2)):\(padded(inDay / 60_000 % 60, 2)):\(padded(inDay / 1000 % 60, 2))"
-    return "\(date)T\(clock).\(padded(inDay % 1000, 3))Z"
+    let date = "\(year.zeroPadded(to: 4))-\(month.zeroPadded(to: 2))-\(day.zeroPadded(to: 2))"
+    let (hour, minute, second) = (inDay / 3_600_000, inDay / 60_000 % 60, inDay / 1000 % 60)
+    let clock = "\(hour.zeroPadded(to: 2)):\(minute.zeroPadded(to: 2)):\(second.zeroPadded(to: 2))"
+    return "\(date)T\(clock).\((inDay % 1000).zeroPadded(to: 3))Z"
   }
-}
-
-private func padded(_ number: Int64, _ digits: Int) -> String {
-  let text = "\(number)"
-  return String(repeating: "0", count: max(0, digits - text.count)) + text
 }
 
 extension Int64 {

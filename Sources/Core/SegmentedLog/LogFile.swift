@@ -23,8 +23,7 @@ public struct SegmentID: Hashable, Comparable, Sendable, CustomStringConvertible
 
   /// The name of the segment's files, without the extension.
   public var description: String {
-    let text = String(base.rawValue)
-    let digits = String(repeating: "0", count: 20 - text.utf8.count) + text
+    let digits = base.rawValue.zeroPadded(to: 20)
     return cleaning == 0 ? digits : "\(digits)-\(cleaning)"
   }
 

@@ -180,6 +180,5 @@ extension Seeded {
 
 /// Simulated time in seconds, such as `12.345678`.
 func secondsText(_ instant: Instant) -> String {
-  let microseconds = String(instant.rawValue / 1000 % 1_000_000)
-  return "\(instant.rawValue / 1_000_000_000).\(String(repeating: "0", count: 6 - microseconds.count))\(microseconds)"
+  "\(instant.rawValue / 1_000_000_000).\((instant.rawValue / 1000 % 1_000_000).zeroPadded(to: 6))"
 }

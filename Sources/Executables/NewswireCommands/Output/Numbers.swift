@@ -9,8 +9,7 @@ func fixed(_ value: Double, _ digits: Int) -> String {
   let whole = Int64(scaled / factor)
   let sign = value < 0 && scaled > 0 ? "-" : ""
   guard digits > 0 else { return "\(sign)\(whole)" }
-  let rest = "\(Int64(scaled) - whole * Int64(factor))"
-  return "\(sign)\(whole)." + String(repeating: "0", count: digits - rest.count) + rest
+  return "\(sign)\(whole).\((Int64(scaled) - whole * Int64(factor)).zeroPadded(to: digits))"
 }
 
 /// Formats a duration in seconds with two decimal places.

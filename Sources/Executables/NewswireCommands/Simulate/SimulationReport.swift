@@ -97,7 +97,4 @@ struct SimulationReport {
 }
 
 /// Formats a number with sixteen hexadecimal digits.
-private func hexadecimal(_ number: UInt64) -> String {
-  let digits = String(number, radix: 16)
-  return String(repeating: "0", count: 16 - digits.count) + digits
-}
+private func hexadecimal(_ number: UInt64) -> String { number.zeroPadded(to: 16, radix: 16) }

@@ -122,8 +122,7 @@ private func escape(_ text: String, into output: inout [UInt8], quote: Bool) {
     case "\t": output += "\\t".utf8
     case "\"" where quote, "\\" where quote: output += [backslash, UInt8(scalar.value)]
     case _ where scalar.value < 0x20 || (0x7f..<0xa0).contains(scalar.value):
-      let hex = String(scalar.value, radix: 16)
-      output += "\\u\(String(repeating: "0", count: 4 - hex.count))\(hex)".utf8
+      output += "\\u\(scalar.value.zeroPadded(to: 4, radix: 16))".utf8
     default: output += UTF8.encode(scalar).map { Array($0) } ?? []
     }
   }
