@@ -68,6 +68,8 @@ struct ModelTests {
     #expect(Instant(5) + .nanoseconds(7) == Instant(12))
     #expect(Instant(12) - Instant(5) == .nanoseconds(7))
     #expect(Duration.seconds(Int64.max).nanoseconds == .max)
+    #expect((Duration.nanoseconds(Int64.max) + .nanoseconds(1)).nanoseconds == .max)
+    #expect((Duration.milliseconds(Int64.min) - .milliseconds(1)).milliseconds == .min)
     #expect(Duration.milliseconds(1500).milliseconds == 1500)
   }
 

@@ -139,15 +139,11 @@ extension Duration {
   /// The duration in whole nanoseconds, saturating at the bounds of `Int64` (292 years).
   public var nanoseconds: Int64 {
     if let attoseconds = shortAttoseconds { return attoseconds / 1_000_000_000 }
-    let (seconds, attoseconds) = components
-    let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-    return overflow ? (seconds < 0 ? .min : .max) : whole &+ attoseconds / 1_000_000_000
+    return Int64(clamping: attoseconds / 1_000_000_000)
   }
   /// The duration in whole milliseconds, saturating at the bounds of `Int64`.
   public var milliseconds: Int64 {
     if let attoseconds = shortAttoseconds { return attoseconds / 1_000_000_000_000_000 }
-    let (seconds, attoseconds) = components
-    let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1000)
-    return overflow ? (seconds < 0 ? .min : .max) : whole &+ attoseconds / 1_000_000_000_000_000
+    return Int64(clamping: attoseconds / 1_000_000_000_000_000)
   }
 }
