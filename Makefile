@@ -96,6 +96,8 @@ test-simulation: build build-debug
 	  awk 'END { if (NR != 1) { print "debug and release builds give different histories"; exit 1 } print "in debug and release:", $$0 }'
 	$(BIN)/newswire-broken-rules
 	$(BIN)/newswire simulate --runs 500 --jobs "$$(nproc)"
+	@# Among all faults, a read seldom meets a flipped bit before a restart or the scrubber has.
+	$(BIN)/newswire simulate --runs 40 --faults flip --jobs "$$(nproc)"
 
 .PHONY: simulate
 simulate: build ## run clusters in simulation, with faults (RUNS=N, SEED=N, MINUTES=M)

@@ -44,7 +44,7 @@ public final class History {
   }
 
   /// The events of each partition; empty unless the run is traced.
-  public var traces: [TopicPartition: [String]] { world.traces }
+  var traces: [TopicPartition: [TracedEvent]] { world.traces }
 
   /// Runs to the end or to the first violation.
   public func run() -> HistoryReport {

@@ -33,6 +33,8 @@ public struct RecordBatchHeader: Hashable, Sendable {
   public static let uncountedBytes = 12
   /// The only supported format version.
   public static let magic: Int8 = 2
+  /// Where the leader epoch is. The checksum does not cover it.
+  public static var leaderEpochBytes: Range<Int> { 12..<16 }
   /// The position at which the checksum's coverage starts.
   public static let checkedFrom = 21
 
@@ -73,7 +75,7 @@ public struct RecordBatchHeader: Hashable, Sendable {
     guard baseOffset >= .zero, baseOffset.rawValue < Int64.max - Int64(Int32.max) - 1 else {
       throw .invalidField("baseOffset", baseOffset.rawValue)
     }
-    let epoch = bytes.bigEndian(Int32.self, at: 12)
+    let epoch = bytes.bigEndian(Int32.self, at: Self.leaderEpochBytes.lowerBound)
     guard epoch >= -1 else { throw .invalidField("partitionLeaderEpoch", Int64(epoch)) }
     leaderEpoch = epoch < 0 ? nil : LeaderEpoch(epoch)
     checksum = bytes.bigEndian(UInt32.self, at: 17)
@@ -121,7 +123,7 @@ public struct RecordBatchHeader: Hashable, Sendable {
     precondition(bytes.count >= Self.byteCount, "no room for a batch header")
     bytes.storeBigEndian(baseOffset.rawValue, at: 0)
     bytes.storeBigEndian(batchLength, at: 8)
-    bytes.storeBigEndian(leaderEpoch?.rawValue ?? -1, at: 12)
+    bytes.storeBigEndian(leaderEpoch?.rawValue ?? -1, at: Self.leaderEpochBytes.lowerBound)
     bytes.storeBigEndian(Self.magic, at: 16)
     bytes.storeBigEndian(checksum, at: 17)
     bytes.storeBigEndian(attributes.rawValue, at: 21)

@@ -8,7 +8,7 @@ public enum RecordBatchStamp {
   ) {
     precondition(head.count >= RecordBatchHeader.byteCount, "no batch header")
     head.storeBigEndian(baseOffset.rawValue, at: 0)
-    head.storeBigEndian(leaderEpoch.rawValue, at: 12)
+    head.storeBigEndian(leaderEpoch.rawValue, at: RecordBatchHeader.leaderEpochBytes.lowerBound)
   }
 
   /// Replaces the producer stamp of a complete batch and updates its checksum.

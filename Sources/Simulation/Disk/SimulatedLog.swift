@@ -137,7 +137,7 @@ final class SimulatedLog {
       return false
     }
     return zip(batch.bytes.indices, file.current.dropFirst(batch.place.position)).contains { index, byte in
-      byte != batch.bytes[index] && !(12..<16).contains(index)
+      byte != batch.bytes[index] && !RecordBatchHeader.leaderEpochBytes.contains(index)
     }
   }
 

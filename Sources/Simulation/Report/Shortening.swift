@@ -29,12 +29,9 @@ extension ShortenedFailure {
     _ = history.run()
     let place = search.best.violation?.partition
     let traces = history.traces
-    trace =
-      place.flatMap { traces[$0] }
-      ?? traces.values.joined().sorted { (Self.time(of: $0), $0) < (Self.time(of: $1), $1) }
+    let events = place.flatMap { traces[$0] } ?? traces.values.joined().sorted { ($0.at, $0.words) < ($1.at, $1.words) }
+    trace = events.map(\.line)
   }
-
-  private static func time(of line: String) -> Double { Double(line.prefix { $0 != " " }) ?? 0 }
 }
 
 /// The search for a smaller failing run with the same seed.

@@ -27,7 +27,7 @@ final class World {
   var groupRecords = GroupRecordTable()
 
   /// The events of each partition; empty unless the run is traced.
-  private(set) var traces: [TopicPartition: [String]] = [:]
+  private(set) var traces: [TopicPartition: [TracedEvent]] = [:]
   private let isTracing: Bool
 
   init(seed: UInt64, wiring: Wiring, isTracing: Bool) {
@@ -77,7 +77,7 @@ final class World {
   /// Records an event of a partition for the failure report.
   func trace(_ place: TopicPartition, _ words: @autoclosure () -> String) {
     guard isTracing else { return }
-    traces[place, default: []].append("\(secondsText(now)) s  \(words())")
+    traces[place, default: []].append(TracedEvent(at: now, words: words()))
   }
 
   /// Records an event that concerns all partitions.
@@ -176,6 +176,14 @@ extension Seeded {
   mutating func milliseconds(_ range: ClosedRange<Int>) -> Duration {
     microseconds(range.lowerBound * 1000...range.upperBound * 1000)
   }
+}
+
+/// Something that has happened in a traced run.
+struct TracedEvent {
+  let at: Instant
+  let words: String
+
+  var line: String { "\(secondsText(at)) s  \(words)" }
 }
 
 /// Simulated time in seconds, such as `12.345678`.
