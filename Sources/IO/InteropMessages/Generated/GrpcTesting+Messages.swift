@@ -543,8 +543,11 @@ extension GrpcTesting.BoolValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -566,8 +569,11 @@ extension GrpcTesting.Payload: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -591,8 +597,11 @@ extension GrpcTesting.EchoStatus: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -616,8 +625,11 @@ extension GrpcTesting.SimpleRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -661,8 +673,11 @@ extension GrpcTesting.SimpleResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -694,8 +709,11 @@ extension GrpcTesting.StreamingInputCallRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -719,8 +737,11 @@ extension GrpcTesting.StreamingInputCallResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -742,8 +763,11 @@ extension GrpcTesting.ResponseParameters: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -769,8 +793,11 @@ extension GrpcTesting.StreamingOutputCallRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -800,8 +827,11 @@ extension GrpcTesting.StreamingOutputCallResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -823,8 +853,11 @@ extension GrpcTesting.ReconnectParams: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -846,8 +879,11 @@ extension GrpcTesting.ReconnectInfo: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -871,8 +907,11 @@ extension GrpcTesting.LoadBalancerStatsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -896,8 +935,11 @@ extension GrpcTesting.LoadBalancerStatsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -935,8 +977,11 @@ extension GrpcTesting.LoadBalancerStatsResponse.RpcsByPeer: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -964,8 +1009,11 @@ extension GrpcTesting.LoadBalancerAccumulatedStatsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -985,8 +1033,11 @@ extension GrpcTesting.LoadBalancerAccumulatedStatsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1038,8 +1089,11 @@ extension GrpcTesting.LoadBalancerAccumulatedStatsResponse.MethodStats: WireMess
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1069,8 +1123,11 @@ extension GrpcTesting.ClientConfigureRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1096,8 +1153,11 @@ extension GrpcTesting.ClientConfigureRequest.Metadata: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1123,8 +1183,11 @@ extension GrpcTesting.ClientConfigureResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1144,8 +1207,11 @@ extension GrpcTesting.TestOrcaReport: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 

@@ -292,8 +292,11 @@ extension NewswireInternalV1.GroupMetadataKey: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -315,8 +318,11 @@ extension NewswireInternalV1.GroupMetadataValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -344,8 +350,11 @@ extension NewswireInternalV1.GroupMemberKey: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -369,8 +378,11 @@ extension NewswireInternalV1.MemberMetadataValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -404,8 +416,11 @@ extension NewswireInternalV1.AssignedPartitions: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -429,8 +444,11 @@ extension NewswireInternalV1.TargetAssignmentValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -452,8 +470,11 @@ extension NewswireInternalV1.CurrentAssignmentValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -483,8 +504,11 @@ extension NewswireInternalV1.OffsetCommitKey: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -510,8 +534,11 @@ extension NewswireInternalV1.OffsetCommitValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -544,8 +571,11 @@ extension NewswireInternalV1.ShardFenceKey: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -565,8 +595,11 @@ extension NewswireInternalV1.ShardFenceValue: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 

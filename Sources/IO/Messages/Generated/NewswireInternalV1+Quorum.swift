@@ -263,8 +263,11 @@ extension NewswireInternalV1.Voter: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -288,8 +291,11 @@ extension NewswireInternalV1.VoteRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -321,8 +327,11 @@ extension NewswireInternalV1.VoteResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -346,8 +355,11 @@ extension NewswireInternalV1.QuorumEntry: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -371,8 +383,11 @@ extension NewswireInternalV1.AppendRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -406,8 +421,11 @@ extension NewswireInternalV1.AppendResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -433,8 +451,11 @@ extension NewswireInternalV1.InstallSnapshotRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -476,8 +497,11 @@ extension NewswireInternalV1.InstallSnapshotResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 

@@ -817,8 +817,11 @@ extension NewswireV1.CreateTopicsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -844,8 +847,11 @@ extension NewswireV1.NewTopic: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -881,8 +887,11 @@ extension NewswireV1.ReplicaAssignment: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -906,8 +915,11 @@ extension NewswireV1.CreateTopicsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -929,8 +941,11 @@ extension NewswireV1.CreatedTopic: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -960,8 +975,11 @@ extension NewswireV1.DeleteTopicsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -987,8 +1005,11 @@ extension NewswireV1.DeleteTopicsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1010,8 +1031,11 @@ extension NewswireV1.DeletedTopic: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1037,8 +1061,11 @@ extension NewswireV1.AlterTopicsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1064,8 +1091,11 @@ extension NewswireV1.TopicAlteration: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1105,8 +1135,11 @@ extension NewswireV1.AlterTopicsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1128,8 +1161,11 @@ extension NewswireV1.AlteredTopic: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1157,8 +1193,11 @@ extension NewswireV1.DescribeConfigsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1182,8 +1221,11 @@ extension NewswireV1.DescribeConfigsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1205,8 +1247,11 @@ extension NewswireV1.TopicConfigs: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1234,8 +1279,11 @@ extension NewswireV1.ConfigEntry: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1267,8 +1315,11 @@ extension NewswireV1.ElectLeadersRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1296,8 +1347,11 @@ extension NewswireV1.ElectLeadersResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1319,8 +1373,11 @@ extension NewswireV1.ElectedLeader: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1359,8 +1416,11 @@ extension NewswireV1.ReassignPartitionsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1386,8 +1446,11 @@ extension NewswireV1.PartitionReassignment: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1415,8 +1478,11 @@ extension NewswireV1.ReassignPartitionsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1438,8 +1504,11 @@ extension NewswireV1.ReassignedPartition: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1471,8 +1540,11 @@ extension NewswireV1.DrainBrokerRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1500,8 +1572,11 @@ extension NewswireV1.DrainBrokerResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1529,8 +1604,11 @@ extension NewswireV1.RemoveBrokerRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1556,8 +1634,11 @@ extension NewswireV1.RemoveBrokerResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 

@@ -885,8 +885,11 @@ extension NewswireV1.HeartbeatRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -928,8 +931,11 @@ extension NewswireV1.HeartbeatResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -961,8 +967,11 @@ extension NewswireV1.CommitOffsetsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -992,8 +1001,11 @@ extension NewswireV1.OffsetToCommit: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1030,8 +1042,11 @@ extension NewswireV1.CommitOffsetsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1053,8 +1068,11 @@ extension NewswireV1.OffsetResult: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1082,8 +1100,11 @@ extension NewswireV1.FetchOffsetsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1111,8 +1132,11 @@ extension NewswireV1.FetchOffsetsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1134,8 +1158,11 @@ extension NewswireV1.CommittedOffset: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1179,8 +1206,11 @@ extension NewswireV1.ListGroupsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1208,8 +1238,11 @@ extension NewswireV1.ListGroupsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1233,8 +1266,11 @@ extension NewswireV1.GroupListing: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1260,8 +1296,11 @@ extension NewswireV1.DescribeGroupsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1285,8 +1324,11 @@ extension NewswireV1.DescribeGroupsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1308,8 +1350,11 @@ extension NewswireV1.GroupDescription: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1347,8 +1392,11 @@ extension NewswireV1.MemberDescription: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1386,8 +1434,11 @@ extension NewswireV1.PartitionProgress: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1436,8 +1487,11 @@ extension NewswireV1.DeleteGroupsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1461,8 +1515,11 @@ extension NewswireV1.DeleteGroupsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1484,8 +1541,11 @@ extension NewswireV1.DeletedGroup: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1509,8 +1569,11 @@ extension NewswireV1.DeleteOffsetsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1536,8 +1599,11 @@ extension NewswireV1.DeleteOffsetsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1559,8 +1625,11 @@ extension NewswireV1.ResetOffsetsRequest: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1612,8 +1681,11 @@ extension NewswireV1.ResetOffsetsResponse: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 
@@ -1635,8 +1707,11 @@ extension NewswireV1.ResetOffset: WireMessage {
 
   /// Reads the message from its bytes; throws if they are not exactly one.
   public init(decoding bytes: ByteSlice) throws(MessageError) { try decode(bytes) }
-  /// Replaces the message with the one in `bytes`; throws if they are not exactly one.
-  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) { try WireCodec.decode(bytes, into: &self) }
+  /// Replaces the message with the one in `bytes`, and estimates its memory; throws if they are not exactly one.
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int {
+    try WireCodec.decode(bytes, into: &self)
+  }
   /// The message as bytes.
   public func encoded() -> EncodedMessage { WireCodec.encode(self) }
 

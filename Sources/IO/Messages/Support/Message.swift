@@ -14,7 +14,11 @@ public protocol Message: Hashable, Sendable {
   /// sub-message. Skips unknown fields. The payload (field 1000) refers to `bytes` instead of being copied.
   init(decoding bytes: ByteSlice) throws(MessageError)
   /// Like `init(decoding:)`, but reuses this message's memory where the new one has the same shape.
-  mutating func decode(_ bytes: ByteSlice) throws(MessageError)
+  ///
+  /// Returns an upper estimate of the bytes that the message takes apart from its payload. That can be a hundred times
+  /// its encoded size.
+  @discardableResult
+  mutating func decode(_ bytes: ByteSlice) throws(MessageError) -> Int
   /// Encodes the message. The payload is not copied.
   func encoded() -> EncodedMessage
   /// The contents of field 1000.
@@ -31,15 +35,6 @@ extension Message {
   /// Decodes a message.
   public init(decoding bytes: [UInt8]) throws(MessageError) {
     try self.init(decoding: ByteSlice(bytes))
-  }
-
-  /// An upper estimate of the memory that the message in `bytes` takes once it is decoded. That can be a hundred times
-  /// its size.
-  public static func decodedBytes(of bytes: ByteSlice) -> Int {
-    guard let schema = (self as? any WireMessage.Type)?.schema else { return bytes.count }
-    var check = WireCheck(count: bytes.count)
-    bytes.withUnsafeBytes { try? check.check($0.assumingMemoryBound(to: UInt8.self), as: schema) }
-    return check.memory
   }
 
   /// Decodes the fields before the payload from the first bytes of a message, and finds where the payload's contents

@@ -14,7 +14,11 @@ public struct RawMessage: Message {
   /// Refers to `bytes`, whatever they are.
   public init(decoding bytes: ByteSlice) { decode(bytes) }
   /// Refers to `bytes`, whatever they are.
-  public mutating func decode(_ bytes: ByteSlice) { wirePayload = .bytes(bytes) }
+  @discardableResult
+  public mutating func decode(_ bytes: ByteSlice) -> Int {
+    wirePayload = .bytes(bytes)
+    return 0
+  }
   /// The message as it was received.
   public func encoded() -> EncodedMessage { EncodedMessage(head: .empty, payload: wirePayload) }
 }

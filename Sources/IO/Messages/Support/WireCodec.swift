@@ -3,8 +3,8 @@ import CMessages
 
 /// Encodes and decodes messages. Thread-safe.
 package enum WireCodec {
-  /// Decodes a message. Its payload refers to `bytes`.
-  package static func decode<M: WireMessage>(_ bytes: ByteSlice, into message: inout M) throws(MessageError) {
+  /// Decodes a message, and returns an upper estimate of its memory in bytes. Its payload refers to `bytes`.
+  package static func decode<M: WireMessage>(_ bytes: ByteSlice, into message: inout M) throws(MessageError) -> Int {
     try bytes.withUnsafeBytes { raw throws(MessageError) in
       let all = raw.assumingMemoryBound(to: UInt8.self)
       var check = WireCheck(count: all.count)
@@ -21,6 +21,7 @@ package enum WireCodec {
       } else {
         message.wirePayload = .none
       }
+      return check.memory
     }
   }
 

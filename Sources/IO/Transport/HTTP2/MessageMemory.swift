@@ -3,56 +3,6 @@ import Glibc
 import Model
 import Synchronization
 
-/// A limit for the memory that large messages take across all connections of the process.
-final class MemoryBudget: Sendable {
-  /// Received messages, from their first byte until the last reference is released. When this is used up, large messages
-  /// are refused; small ones are still accepted.
-  static let received = MemoryBudget(bytesMax: 256 << 20)
-  /// The memory taken for large messages that are arriving, which `received` counts only as they do. From half of
-  /// this on, further ones get memory without pages: five bytes must not tie up megabytes.
-  static let announced = MemoryBudget(bytesMax: 128 << 20)
-  private static let admitted = SenderPace.allCases.map { _ in MemoryBudget(bytesMax: 8 << 20) }
-  /// The decoded requests of unary calls that tasks are working on (`RequestShare`).
-  static let handled = MemoryBudget(bytesMax: 512 << 20)
-  /// Those of server streams. They may last for good, so they must leave the others alone.
-  static let watched = MemoryBudget(bytesMax: 512 << 20)
-  /// Messages being made or waiting to be sent. When this is used up, a streaming call of a server has to send all that
-  /// it has queued before it may queue more.
-  static let queued = MemoryBudget(bytesMax: 64 << 20)
-
-  private let limit: Atomic<Int>
-  private let held = Atomic<Int>(0)
-  /// Memory that raises the pressure, but takes no room.
-  private let pressing = Atomic<Int>(0)
-
-  init(bytesMax: Int) { limit = Atomic(bytesMax) }
-
-  /// The large requests whose turn it is (`ConnectionTurns`).
-  static func admitted(at pace: SenderPace) -> MemoryBudget { admitted[pace.rawValue] }
-
-  /// Sets the maximum number of bytes.
-  func setLimit(_ bytes: Int) { limit.store(bytes, ordering: .relaxed) }
-
-  /// The number of bytes currently in use.
-  var heldBytes: Int { held.load(ordering: .relaxed) }
-
-  /// True if there is room for a message of this size.
-  func hasRoom(for bytes: Int) -> Bool {
-    held.load(ordering: .relaxed) + bytes <= limit.load(ordering: .relaxed)
-  }
-
-  /// How close to the limit that is, together with what only adds pressure.
-  var pressure: MemoryPressure {
-    MemoryPressure(heldBytes + pressing.load(ordering: .relaxed), of: limit.load(ordering: .relaxed))
-  }
-
-  /// Adds to the bytes in use, or subtracts if negative.
-  func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
-
-  /// Adds to the pressure alone, or subtracts if negative.
-  func addPressure(_ bytes: Int) { pressing.wrappingAdd(bytes, ordering: .relaxed) }
-}
-
 /// A pool of memory for large received messages.
 final class MessageMemory: Sendable {
   /// The pool of this process.

@@ -23,13 +23,12 @@ extension Router {
       let waiting = Mutex(bytes)
       let task = call.startTask(isCostly: isCostly) {
         do {
-          let (request, share) = try waiting.withLock { bytes in
+          let admitted = try waiting.withLock { bytes in
             defer { bytes = .empty }
-            let share = try RequestShare(bytes, as: Q.self, of: context, in: .handled)
-            do throws(MessageError) { return (try Q(decoding: bytes), share) } catch { throw Status(malformed: error) }
+            return try AdmittedRequest<Q>(decoding: bytes, of: context, in: .handled)
           }
-          defer { withExtendedLifetime(share) {} }
-          let response = try await handler(request, context)
+          defer { withExtendedLifetime(admitted.share) {} }
+          let response = try await handler(admitted.request, context)
           bound.execute { call in
             call.initialMetadata = answer.initial
             call.trailers = answer.trailers
@@ -93,7 +92,7 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
   private let requestBytesMax: Int
   /// The single request. It waits encoded until the caller has sent all, which is smaller and counts towards the budget.
   private var single: ByteSlice?
-  private var share: RequestShare?
+  private var share: MemoryBudget.Share?
   private let requests: RequestQueue<Request>
   private let writer: ResponseWriterCore
   private let call: ServerCall
@@ -142,10 +141,13 @@ private final class TaskReceiver<Request: Message, Response: Message>: CallRecei
 
   func halfClosed() {
     if let message = single.take() {
-      do { share = try RequestShare(message, as: Request.self, of: call.context, in: .watched) } catch {
+      do throws(Status) {
+        let admitted = try AdmittedRequest<Request>(decoding: message, of: call.context, in: .watched)
+        share = admitted.share
+        requests.append(admitted.request)
+      } catch {
         return abort(error)
       }
-      pass(message)
     }
     requests.finish()
   }

@@ -164,7 +164,7 @@ extension BrokerCalls {
 
   // MARK: Items
 
-  private func admit(_ count: Int, _ context: CallContext) throws(Refusal) -> CallBudget.Share? {
+  private func admit(_ count: Int, _ context: CallContext) throws(Refusal) -> MemoryBudget.Share? {
     guard count <= Self.itemsMax else {
       throw Refusal(.invalidRequest, "more than \(Self.itemsMax) partitions are given", field: "partitions")
     }
@@ -174,7 +174,7 @@ extension BrokerCalls {
   /// Processes each item of a call separately, unless its answer is `known`, and returns the answers in order. Refused items
   /// carry their error.
   private func each<Item: Sendable, Answer: Sendable>(
-    _ items: [Item], known: [Answer?]? = nil, _ share: CallBudget.Share?, _ context: CallContext,
+    _ items: [Item], known: [Answer?]? = nil, _ share: MemoryBudget.Share?, _ context: CallContext,
     _ body: @escaping @Sendable (Item, Topic, TopicPartition) async throws -> Answer,
     refused: @escaping @Sendable (Item, Topic?, Refusal) -> Answer,
     place: @escaping @Sendable (Item) throws -> (Topic, Int32)

@@ -23,7 +23,7 @@ final class ConsumeStream: StreamHandler, CursorOwner {
   private var cursors: [ConsumeCursor] = []
   /// True if the call is for several partitions, whether or not they exist.
   private var isForSeveral = false
-  private var share: CallBudget.Share?
+  private var share: MemoryBudget.Share?
   /// Cursors that may have something to send, in order of their turns.
   private var ready: [ConsumeCursor] = []
   private var relays = ReadRelays()

@@ -28,7 +28,7 @@ final class FetchOperation: CursorOwner {
   private let lane: BrokerLane
   /// By the index in the request; nil for a partition that was refused at once.
   private var cursors: [ConsumeCursor?] = []
-  private var share: CallBudget.Share?
+  private var share: MemoryBudget.Share?
   /// Where each partition begins.
   private var offsets: [Int64] = []
   private var relays = ReadRelays()
