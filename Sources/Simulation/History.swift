@@ -1,6 +1,6 @@
 import ClusterMetadata
 import Group
-public import Model
+import Model
 import Partition
 import SegmentedLog
 
