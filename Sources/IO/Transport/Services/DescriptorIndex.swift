@@ -57,94 +57,79 @@ struct DescriptorIndex: Sendable {
   }
 
   private mutating func add(_ name: String, _ bytes: [UInt8]) {
-    let fields = Field.all(in: bytes)
-    var dependencies: [String] = []
-    let package: String = fields.first(where: { $0.number == 2 })?.text ?? ""
-    for field in fields {
-      switch field.number {
-      case 3: dependencies.append(field.text)
-      case 4: addMessage(field.bytes, in: package, name)
-      case 5: addEnum(field.bytes, in: package, name)
-      case 6: addService(field.bytes, in: package, name)
-      case 7: addExtension(field.bytes, in: package, name)
-      default: break
-      }
-    }
-    files[name] = File(bytes: bytes, dependencies: dependencies)
+    let file = Descriptor(bytes[...])
+    let package = file.text(2)
+    for message in file.parts(4) { addMessage(message, in: package, name) }
+    for type in file.parts(5) { addEnum(type, in: package, name) }
+    for service in file.parts(6) { addService(service, in: package, name) }
+    for field in file.parts(7) { addExtension(field, in: package, name) }
+    files[name] = File(bytes: bytes, dependencies: file.texts(3))
   }
 
-  private mutating func addMessage(_ bytes: [UInt8], in scope: String, _ file: String) {
-    let symbol = define(bytes, in: scope, file)
-    for field in Field.all(in: bytes) {
-      switch field.number {
-      case 2, 8: define(field.bytes, in: symbol, file)
-      case 3: addMessage(field.bytes, in: symbol, file)
-      case 4: addEnum(field.bytes, in: symbol, file)
-      case 6: addExtension(field.bytes, in: symbol, file)
-      default: break
-      }
-    }
+  private mutating func addMessage(_ message: Descriptor, in scope: String, _ file: String) {
+    let symbol = define(message, in: scope, file)
+    for fieldOrOneof in message.parts(2) + message.parts(8) { define(fieldOrOneof, in: symbol, file) }
+    for nested in message.parts(3) { addMessage(nested, in: symbol, file) }
+    for type in message.parts(4) { addEnum(type, in: symbol, file) }
+    for field in message.parts(6) { addExtension(field, in: symbol, file) }
   }
 
   /// Enum values belong to the scope that contains the enum.
-  private mutating func addEnum(_ bytes: [UInt8], in scope: String, _ file: String) {
-    define(bytes, in: scope, file)
-    for field in Field.all(in: bytes) where field.number == 2 { define(field.bytes, in: scope, file) }
+  private mutating func addEnum(_ type: Descriptor, in scope: String, _ file: String) {
+    define(type, in: scope, file)
+    for value in type.parts(2) { define(value, in: scope, file) }
   }
 
-  private mutating func addService(_ bytes: [UInt8], in scope: String, _ file: String) {
-    let symbol = define(bytes, in: scope, file)
+  private mutating func addService(_ service: Descriptor, in scope: String, _ file: String) {
+    let symbol = define(service, in: scope, file)
     services.insert(symbol)
-    for field in Field.all(in: bytes) where field.number == 2 { define(field.bytes, in: symbol, file) }
+    for method in service.parts(2) { define(method, in: symbol, file) }
   }
 
-  private mutating func addExtension(_ bytes: [UInt8], in scope: String, _ file: String) {
-    define(bytes, in: scope, file)
-    let fields = Field.all(in: bytes)
-    guard let number = fields.first(where: { $0.number == 3 })?.value,
-      let type = fields.first(where: { $0.number == 2 })?.text
-    else { return }
-    let name = type.hasPrefix(".") ? String(type.dropFirst()) : type
-    fileOfExtension[Extension(type: name, number: Int32(truncatingIfNeeded: number))] = file
+  private mutating func addExtension(_ field: Descriptor, in scope: String, _ file: String) {
+    define(field, in: scope, file)
+    guard let number = field.integer(3) else { return }
+    let type = String(field.text(2).drop { $0 == "." })
+    fileOfExtension[Extension(type: type, number: Int32(truncatingIfNeeded: number))] = file
   }
 
   /// Adds a definition, whose name is in field 1. Returns its full name.
   @discardableResult
-  private mutating func define(_ bytes: [UInt8], in scope: String, _ file: String) -> String {
-    let name: String = Field.all(in: bytes).first(where: { $0.number == 1 })?.text ?? ""
-    let symbol = scope.isEmpty ? name : "\(scope).\(name)"
+  private mutating func define(_ definition: Descriptor, in scope: String, _ file: String) -> String {
+    let symbol = scope.isEmpty ? definition.text(1) : "\(scope).\(definition.text(1))"
     fileOfSymbol[symbol] = file
     return symbol
   }
 }
 
-/// A field of a serialized message.
-private struct Field {
-  let number: UInt32
-  /// The value of a varint.
-  var value: UInt64 = 0
-  /// The contents of a string, bytes or message field.
-  var bytes: [UInt8] = []
+/// The fields of a serialized descriptor by number, up to the first unreadable one.
+private struct Descriptor {
+  private var integers: [(number: UInt32, value: UInt64)] = []
+  /// Strings and messages.
+  private var contents: [(number: UInt32, bytes: ArraySlice<UInt8>)] = []
 
-  var text: String { String(decoding: bytes, as: UTF8.self) }
-
-  /// The fields of these two kinds, up to the first unreadable one.
-  static func all(in message: [UInt8]) -> [Field] {
-    message.withUnsafeBufferPointer { message in
-      guard let start = message.baseAddress else { return [] }
-      var (reader, fields) = (WireReader(start, start + message.count), [Field]())
+  init(_ message: ArraySlice<UInt8>) {
+    message.withUnsafeBufferPointer { all in
+      guard let start = all.baseAddress else { return }
+      var reader = WireReader(start, start + all.count)
       while let (number, wireType) = reader.tag() {
         switch wireType {
         case 0:
-          guard let value = reader.varint() else { return fields }
-          fields.append(Field(number: number, value: value))
+          guard let value = reader.varint() else { return }
+          integers.append((number, value))
         case 2:
-          guard let bytes = reader.lengthPrefixed() else { return fields }
-          fields.append(Field(number: number, bytes: Array(bytes)))
-        default: guard reader.skip(wireType: wireType) else { return fields }
+          guard let bytes = reader.lengthPrefixed(), let first = bytes.baseAddress else { return }
+          contents.append((number, message.dropFirst(first - start).prefix(bytes.count)))
+        default: guard reader.skip(wireType: wireType) else { return }
         }
       }
-      return fields
     }
   }
+
+  func integer(_ number: UInt32) -> UInt64? { integers.first { $0.number == number }?.value }
+  func text(_ number: UInt32) -> String { texts(number).first ?? "" }
+  func texts(_ number: UInt32) -> [String] { all(number).map { String(decoding: $0, as: UTF8.self) } }
+  func parts(_ number: UInt32) -> [Descriptor] { all(number).map(Descriptor.init) }
+
+  private func all(_ number: UInt32) -> [ArraySlice<UInt8>] { contents.filter { $0.number == number }.map(\.bytes) }
 }
