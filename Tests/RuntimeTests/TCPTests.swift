@@ -104,6 +104,14 @@ struct TCPTests {
     }
   }
 
+  @Test("an IPv4 peer of an IPv6 socket has its usual address", .enabled(if: access("/proc/net/if_inet6", F_OK) == 0))
+  func mappedAddress() async throws {
+    try await withEchoServer(loops: 1) { group, port in
+      let socket = try await connect(group.loops[0], host: "::ffff:127.0.0.1", port: port)
+      #expect(try await socket.run { $0.remoteAddress } == "127.0.0.1:\(port)")
+    }
+  }
+
   /// Makes `host` stand for these addresses, as a late lookup does.
   private func name(_ host: String, _ addresses: [(host: String, port: Int)]) throws {
     let all = try addresses.map { try SocketAddress(host: $0.host, port: $0.port).withSockaddr(storage) }

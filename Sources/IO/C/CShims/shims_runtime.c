@@ -1,6 +1,7 @@
 #define _GNU_SOURCE 1
 #include "shims_runtime.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -105,11 +106,13 @@ void newswire_name_thread(const char *name) {
 }
 
 static int numeric(const struct sockaddr_storage *address, socklen_t length, char *host, size_t size, int *port) {
-  if (getnameinfo((const struct sockaddr *)address, length, host, (socklen_t)size, NULL, 0, NI_NUMERICHOST) != 0)
-    return -EINVAL;
-  *port = ntohs(address->ss_family == AF_INET6 ? ((const struct sockaddr_in6 *)address)->sin6_port
-                                               : ((const struct sockaddr_in *)address)->sin_port);
-  return 0;
+  const struct sockaddr_in6 *six = address->ss_family == AF_INET6 ? (const struct sockaddr_in6 *)address : NULL;
+  *port = ntohs(six ? six->sin6_port : ((const struct sockaddr_in *)address)->sin_port);
+  // A listener on [::] sees IPv4 callers as ::ffff:a.b.c.d.
+  if (six && IN6_IS_ADDR_V4MAPPED(&six->sin6_addr))
+    return inet_ntop(AF_INET, &six->sin6_addr.s6_addr[12], host, (socklen_t)size) ? 0 : -EINVAL;
+  int failure = getnameinfo((const struct sockaddr *)address, length, host, (socklen_t)size, NULL, 0, NI_NUMERICHOST);
+  return failure ? -EINVAL : 0;
 }
 
 int newswire_peer_address(int fd, char *host, size_t host_size, int *port) {
