@@ -16,8 +16,8 @@ final class MetadataWatch {
 
   private unowned let link: ClusterLink
   private var topics: Set<String> = []
-  /// True once the topics are too many to name, for this client or for a node.
-  private var coversAll = false
+  /// True if a node has had no room for the last stream. The next one names no topics.
+  private var wasRefused = false
   private var generation = 0
   private var call: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse>?
   private var timer: LoopTimer?
@@ -39,11 +39,12 @@ final class MetadataWatch {
   /// How long to collect further topics before opening a stream for them. That describes all of them again.
   private var gathering: Duration { .milliseconds(20 + min(topics.count, Self.topicsMax)) }
 
-  /// Adds a topic to the watch, unless that already covers all topics.
+  private var hasTooManyToName: Bool { topics.count > Self.topicsMax }
+
+  /// Adds a topic to the watch, unless that covers all topics for good.
   func include(_ topic: String) {
     // One malformed name would have the whole request refused.
-    guard !coversAll, (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
-    coversAll = topics.count > Self.topicsMax
+    guard !hasTooManyToName, (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
     if timer == nil { open(after: gathering) }
   }
 
@@ -72,8 +73,8 @@ final class MetadataWatch {
     let fresh: ClientStreamCall<NewswireV1.WatchTopicsRequest, NewswireV1.WatchTopicsResponse> =
       link.channel(watched).open(NewswireV1.Metadata.watchTopics, handler: handler)
     call = fresh
-    let references = coversAll ? [] : topics.sorted().map { NewswireV1.TopicReference(topic: $0) }
-    fresh.send(.init(topics: references, includeInternal: true))
+    let names = wasRefused || hasTooManyToName ? [] : topics.sorted()
+    fresh.send(.init(topics: names.map { NewswireV1.TopicReference(topic: $0) }, includeInternal: true))
     fresh.finishSending()
   }
 
@@ -120,7 +121,7 @@ final class MetadataWatch {
 
   private func ended(_ status: Status) {
     call = nil
-    if status.code == .resourceExhausted { coversAll = true }
+    wasRefused = status.code == .resourceExhausted
     failures += 1
     link.replaceInformant(watched)
     guard timer == nil, !link.isClosed else { return }
