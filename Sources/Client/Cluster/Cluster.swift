@@ -152,7 +152,9 @@ final class Cluster: Sendable {
       let channel = untried.first ?? candidates[0]
       let failure: NewswireError
       do {
-        return try await channel.unary(method, request, options: options)
+        let answer = try await channel.unary(method, request, options: options)
+        link.execute { $0.noteAnswer() }
+        return answer
       } catch {
         try Task.checkCancellation()
         failure = try await explain(NewswireError(error))

@@ -33,7 +33,7 @@ final class ClusterLink {
   let loop: EventLoop
   private(set) var cache = MetadataCache()
   private(set) var isClosed = false
-  /// True once a node has returned metadata.
+  /// True once a node has answered.
   private var hasContact = false
   private var isRaceScheduled = false
   private let bootstrap: [NodeAddress]
@@ -156,6 +156,9 @@ final class ClusterLink {
   func replaceInformant(_ address: NodeAddress, by other: NodeAddress? = nil) {
     if informant == address { informant = other ?? node(after: address) }
   }
+
+  /// Notes that a call has been answered.
+  func noteAnswer() { hasContact = true }
 
   /// Notes that a call has failed. Before the first contact, another node gets its turn, and may have to race.
   func noteFailure(on channel: Channel) {
