@@ -1,16 +1,18 @@
 """Large requests that a node has to keep while their calls wait. They must neither exhaust its memory nor starve writes."""
 
 import contextlib
+import itertools
 import time
 
 import grpc
 import pytest
 
-from Harness.cluster import Cluster, hanging, peak_bytes
-from Harness.stubs import broker, groups, metadata, reason, types
+from Harness.cluster import Cluster, hanging, peak_bytes, until
+from Harness.stubs import broker, coordinator, groups, metadata, reason, types
 
 MIB = 1 << 20
 HUGE = "x" * 4_000_000
+LARGE_HEADERS = [("x-padding", "x" * 15_000)]
 
 
 @pytest.fixture
@@ -69,6 +71,63 @@ def test_huge_names_that_wait_in_a_stream(cluster):
 
     with hanging(cluster.pid("broker-2")), stays_small(cluster, "broker-1"), contextlib.suppress(grpc.RpcError):
         list(cluster.broker().ProduceStream(requests(), timeout=3))
+
+
+def test_headers_are_not_forwarded(cluster):
+    """Each of a call's thousands of parts would keep a copy. And next to the broker's own, the largest would not fit."""
+
+    def works(number, size):
+        request = broker.DeleteRecordsRequest(partitions=[{"topic": "there", "before_offset": 0}])
+        call = cluster.broker(number).DeleteRecords.future(request, metadata=[("x-padding", "x" * size)], timeout=10)
+        return not call.exception() and not call.result().partitions[0].error.reason
+
+    until("the leader's first answer", lambda: works(2, 1))
+    assert works(1, next(size for size in range(16 << 10, 0, -50) if works(2, size)))
+
+
+@contextlib.contextmanager
+def without_leader(cluster):
+    """Leaves the topic "there" without one."""
+    request = metadata.DescribeTopicsRequest(topics=[{"topic": "there"}])
+
+    def has_leader():
+        return cluster.metadata("broker").DescribeTopics(request, timeout=10).topics[0].partitions[0].HasField("leader_id")
+
+    with hanging(cluster.pid("broker-2")):
+        until("the loss of the leader", lambda: not has_leader(), 60)
+        yield
+
+
+def test_writes_that_outlast_their_calls_are_limited(cluster):
+    def write(topic="there", **fields):
+        return broker.ProduceRequest(topic=topic, partition=0, records=[{"value": b"x"}], **fields)
+
+    node = cluster.broker()
+    with without_leader(cluster), stays_small(cluster, "broker-1"):
+        for _ in range(40):
+            # The answer to the last request shows that the broker has taken the others.
+            requests = [write(acks="ACKS_NONE", unordered=True)] * 400 + [write("here", unordered=True)]
+            stream = node.ProduceStream(iter(requests), metadata=LARGE_HEADERS, timeout=60)
+            refusals = {answer.error.reason for answer in itertools.takewhile(lambda answer: answer.topic != "here", stream)}
+            stream.cancel()
+        assert refusals == {"LEADER_NOT_AVAILABLE"}
+    until("a write to the leader", lambda: not node.Produce.future(write(), timeout=30).exception(), 60)
+
+
+def test_changes_that_wait_for_a_broker_keep_no_old_metadata(cluster):
+    def creation(*names):
+        assignments = [{"partition": 0, "replicas": [2]}]
+        return coordinator.CreateTopicsRequest(topics=[{"name": name, "assignments": assignments} for name in names])
+
+    create, names = cluster.coordinator().CreateTopics, (f"t{number}" for number in itertools.count())
+    for _ in range(8):
+        assert not any(topic.error.reason for topic in create(creation(*itertools.islice(names, 1000)), timeout=60).topics)
+    with hanging(cluster.pid("broker-2")), stays_small(cluster, "coordinator-1"):
+        calls = []
+        for name in itertools.islice(names, 400):
+            calls.append(create.future(creation(name), timeout=60))
+            time.sleep(0.01)
+        assert not any(call.exception() for call in calls)
 
 
 @pytest.mark.parametrize("topics", [[{"topic": HUGE}], [{"topic_id": b"id"}] * 10_000], ids=["huge", "many"])

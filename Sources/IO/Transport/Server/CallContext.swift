@@ -83,6 +83,15 @@ public struct CallContext: Sendable {
   /// The caller's metadata. Parsed from the headers on each access.
   public var metadata: Metadata { (try? headers.metadata()) ?? Metadata() }
 
+  /// The first value for `key` in the caller's metadata, as it was sent. The rest is not parsed.
+  public func metadata(_ key: String) -> String? {
+    (0..<headers.count).lazy.map { headers[$0] }.first { $0.name.elementsEqual(key.utf8) }
+      .map { String(decoding: $0.value, as: UTF8.self) }
+  }
+
+  /// About the memory that the call takes apart from its messages, for as long as anything refers to it.
+  public var heldBytes: Int { headers.listBytes + 2 << 10 }
+
   /// A copy for one part of the call, of which there may be thousands. It cannot add to the response's metadata.
   public var ofPart: CallContext { CallContext(path: path, deadline: deadline, facts: facts, headers: headers) }
 
@@ -114,7 +123,7 @@ extension HeaderBlock {
   /// The caller's metadata, without fields reserved by the protocol.
   func metadata() throws(Status) -> Metadata {
     var metadata = Metadata()
-    // Each part of a joined value becomes a header of its own when the call is forwarded, with its name and 32 bytes.
+    // Each part of a joined value becomes an entry of its own, with its name and 32 bytes.
     var growthLeft = 8 << 10
     for index in 0..<count {
       let (field, before) = (self[index], metadata.all.count)

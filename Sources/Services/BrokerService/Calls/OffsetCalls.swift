@@ -60,7 +60,7 @@ extension BrokerCalls {
   private func listElsewhere(
     _ items: [API.ListOffsetsPartition], _ context: CallContext
   ) async -> [API.ListOffsetsPartition: API.ListedOffset] {
-    guard items.count > 1, routing.mayForward(context) else { return [:] }
+    guard items.count > 1, CallRouting.mayForward(context) else { return [:] }
     let image = view.image
     let shares = Dictionary(grouping: items) {
       try? image.topic(called: $0.topic, id: $0.topicID).state(of: $0.partition).leader

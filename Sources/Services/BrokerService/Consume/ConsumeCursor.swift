@@ -83,7 +83,7 @@ final class ConsumeCursor {
       switch try calls.responsible(for: place, rack: readOptions.rack) {
       case .here: openHere(choice)
       case .elsewhere(_, let address, let refusal):
-        guard calls.routing.mayForward(context) else { throw refusal }
+        guard CallRouting.mayForward(context) else { throw refusal }
         try checkEpoch()
         openElsewhere(calls.channels.channel(to: address, on: context.loop), choice)
       case .nobody(let refusal): throw refusal
@@ -245,7 +245,7 @@ final class ConsumeCursor {
     let canPass =
       (refusal.reason.isResolvedByLeaderChange || calls.isLeaderBehind(refusal, of: place)
         || isRecoverableByFailover(refusal, hasFailedOver: wasStale))
-      && calls.routing.mayForward(context)
+      && CallRouting.mayForward(context)
       || isBeginningGone(refusal) || lacksMemory
     let patience = refusal.reason.suggestsStaleMetadata && !hasAnswered ? CallRouting.metadataLagMax : Self.holdMax
     guard canPass, context.loop.now - since < patience else {

@@ -87,7 +87,7 @@ final class ProduceOperation {
   private var answeredParts: Set<Int> = []
   /// The node that has answered, if it is another one.
   private var answeredBy: String?
-  /// Nil until a part is forwarded. It is kept for the others, because the caller's metadata has to be parsed for it.
+  /// Nil until a part is forwarded. It is kept for the others, because the caller's headers have to be searched for it.
   private var origin: SharedOrigin?
   /// Set when the call ends unanswered. Nil unless it has been forwarded.
   private var abandoned: Latch?
@@ -431,7 +431,7 @@ final class ProduceOperation {
       return false
     }
     if lane.isStopping, let topic, !calls.isLedElsewhere(topic.place(writes[index].partition)) { return false }
-    return context.map(calls.routing.mayForward) ?? false
+    return context.map(CallRouting.mayForward) ?? false
   }
 
   // MARK: Other brokers
@@ -469,9 +469,9 @@ final class ProduceOperation {
     // Without acknowledgements, the caller never waits.
     if abandoned == nil, acks != .none { abandoned = watchCaller() }
     let forwarding = ProduceForwarding(
-      calls: calls, context: context, topic: first.topic, writes: parts.map(\.write), acks: acks,
-      leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline, doubt: Latch(isSet: isInDoubt),
-      stopping: lane.stopping, abandoned: abandoned)
+      calls: calls, context: context, callsBytes: context.heldBytes * parts.count / max(1, writes.count), topic: first.topic,
+      writes: parts.map(\.write), acks: acks, leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline,
+      doubt: Latch(isSet: isInDoubt), stopping: lane.stopping, abandoned: abandoned)
     tickets?[first.index] = window?.enter(first.place, first.producer)
     origin = origin?.with(deadline: deadline) ?? SharedOrigin(context, until: deadline)
     lane.forwarder.begin(forwarding, from: origin) { outcomes in

@@ -75,9 +75,9 @@ final class SharedBatch {
     // Without acknowledgements, the callers never wait.
     let abandoned = first.acks == .none ? nil : watchCallers()
     let forwarding = ProduceForwarding(
-      calls: calls, context: origin.context, topic: first.topic, writes: [write], acks: first.acks,
-      leaderEpoch: nil, writerEpoch: nil, deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping,
-      abandoned: abandoned)
+      calls: calls, context: origin.context, callsBytes: shares.reduce(0) { $0 + $1.call.context.heldBytes },
+      topic: first.topic, writes: [write], acks: first.acks, leaderEpoch: nil, writerEpoch: nil,
+      deadline: origin.deadline, doubt: Latch(), stopping: lane.stopping, abandoned: abandoned)
     lane.forwarder.begin(forwarding, from: origin) { self.forwarded($0[0], wasAbandoned: abandoned?.isSet == true) }
   }
 

@@ -47,11 +47,8 @@ public struct CallRouting: Sendable {
   }
 
   /// True if the call may be forwarded to another node.
-  public func mayForward(_ context: CallContext) -> Bool { Self.mayForward(context.metadata) }
-
-  /// True if a call with this metadata may be forwarded to another node.
-  public static func mayForward(_ metadata: Metadata) -> Bool {
-    metadata.first(forwardKey) != "never" && metadata.first(callerKey) == nil
+  public static func mayForward(_ context: CallContext) -> Bool {
+    context.metadata(forwardKey) != "never" && context.metadata(callerKey) == nil
   }
 
   /// Performs a call on the responsible node, retrying until `until` at the latest. `remote` calls another node with
@@ -69,7 +66,7 @@ public struct CallRouting: Sendable {
     mayRetry: @Sendable (any Error) -> Bool = Self.isResolvedByFailover, local: @Sendable () async throws -> R,
     remote: @escaping @Sendable (Channel, CallOptions) async throws -> Transport.Response<R>
   ) async throws -> R {
-    let mayForward = mayForward(context)
+    let mayForward = Self.mayForward(context)
     let began = monotonicNow()
     let deadline = min(context.deadline ?? Instant(.max), until, began + Self.holdMax)
     var failure = failure
@@ -150,8 +147,10 @@ public struct CallRouting: Sendable {
   }
 
   /// The options for forwarding a call, which name the original caller.
+  ///
+  /// Its metadata stays behind. No node reads it, and each of a call's thousands of parts would keep a copy.
   public static func options(_ context: CallContext, until deadline: Instant?) -> CallOptions {
-    var metadata = context.metadata
+    var metadata = Metadata()
     metadata.add(callerKey, context.peer.map { "\($0)" } ?? "")
     return CallOptions(timeout: deadline.map(timeLeft), metadata: metadata)
   }

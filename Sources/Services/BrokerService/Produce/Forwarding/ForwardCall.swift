@@ -10,7 +10,7 @@ internal import Transport
 /// One `Forwarding.Forward` call to a leader. Belongs to the caller's loop.
 final class ForwardCall: ClientStreamHandler {
   struct Write {
-    let forwarding: ProduceForwarding
+    var forwarding: ProduceForwarding
     let completion: ([ProduceForwarding.Outcome]) -> Void
   }
 

@@ -54,10 +54,13 @@ final class Forwarder: DeferredWork {
 
   /// Goes on with a write whose first attempt has ended with `failure`, or was not made.
   func retry(_ write: ForwardCall.Write, after failure: (any Error)?) {
+    var write = write
+    write.forwarding.hold(in: lane.limits.held)
+    guard write.forwarding.share != nil else { return startTask(for: write, after: failure) {} }
     // A leader would keep a numbered write waiting for an earlier one that is behind it in the line.
     guard !write.forwarding.isNumbered else { return startTask(for: write, after: failure) {} }
     let (place, deadline) = (write.forwarding.place, write.forwarding.deadline)
-    retryTurns.add(for: place, ledBy: lane.image.partition(place)?.leader, until: deadline) { [self] done in
+    retryTurns.add(for: place, ledBy: lane.image.partition(place)?.leader, until: deadline) { [self, write] done in
       startTask(for: write, after: failure, done)
     }
   }

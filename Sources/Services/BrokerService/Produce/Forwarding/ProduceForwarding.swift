@@ -14,8 +14,12 @@ struct ProduceForwarding: Sendable {
   /// Where a write went, and the name of the node that reported it.
   typealias Outcome = Result<(NewswireV1.ProducedPartition, String), Refusal>
 
+  private static let taskBytes = 9 << 10
+
   let calls: BrokerCalls
   let context: CallContext
+  /// The memory of the calls that wait for these writes, or their part of it.
+  let callsBytes: Int
   let topic: ResolvedTopic
   /// At least one. Several only if none names a producer.
   var writes: [PartitionWrite]
@@ -23,13 +27,15 @@ struct ProduceForwarding: Sendable {
   let leaderEpoch: Int32?
   /// Needed if this broker turns out to lead after all.
   let writerEpoch: Int64?
-  let deadline: Instant
+  var deadline: Instant
   /// Whether an earlier attempt, here or by the caller, may have left the records in a log.
   var doubt: Latch
   /// Set once this broker is stopping.
   let stopping: Latch
   /// Set once a caller no longer waits for the outcome. No further attempt is made then.
   var abandoned: Latch?
+  /// Nil unless the writes are held until a leader takes them.
+  var share: MemoryBudget.Share?
 
   var place: TopicPartition { topic.place(writes[0].partition) }
   var isNumbered: Bool { writes[0].isNumbered }
@@ -38,6 +44,13 @@ struct ProduceForwarding: Sendable {
 
   /// How long a broker that no longer leads may take to answer.
   var patience: Duration { isNumbered ? .zero : CallRouting.formerNodeMax }
+
+  /// Takes room in `budget` to wait for a leader. If there is none, the time for waiting is up.
+  mutating func hold(in budget: MemoryBudget) {
+    // Only those with numbers all get a task at once.
+    share = budget.share(callsBytes + sizeInBytes + (isNumbered ? Self.taskBytes : 0))
+    if share == nil { deadline = monotonicNow() }
+  }
 
   /// Returns the outcome of each write. `failure` is that of a `ForwardCall`.
   func run(after failure: (any Error)? = nil) async -> [Outcome] {

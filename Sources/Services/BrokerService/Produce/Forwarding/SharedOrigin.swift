@@ -2,18 +2,16 @@ internal import Model
 internal import Node
 internal import Transport
 
-/// The origin of calls whose records are forwarded together. The other broker gets one call, with one caller's name,
-/// metadata and deadline, so the calls must agree on these.
+/// The origin of calls whose records are forwarded together. The other broker gets one call, with one caller's name
+/// and deadline, so the calls must agree on these.
 struct SharedOrigin {
   /// That of the first call.
   let context: CallContext
-  private let metadata: Metadata
   private var deadlines: ClosedRange<Instant>
 
   /// Nil if the call may not be forwarded.
   init?(_ context: CallContext, until end: Instant) {
-    metadata = context.metadata
-    guard CallRouting.mayForward(metadata) else { return nil }
+    guard CallRouting.mayForward(context) else { return nil }
     self.context = context
     deadlines = context.deadlines(until: end)
   }
@@ -31,9 +29,7 @@ struct SharedOrigin {
   /// Adds a call, unless it differs, or some call would lose more than a sixteenth of its time.
   mutating func add(_ other: SharedOrigin, at now: Instant) -> Bool {
     let (first, last) = (min(deadline, other.deadline), max(deadlines.upperBound, other.deadlines.upperBound))
-    guard (last - first) * 16 <= last - now, metadata == other.metadata, context.peer == other.context.peer else {
-      return false
-    }
+    guard (last - first) * 16 <= last - now, context.peer == other.context.peer else { return false }
     deadlines = first...last
     return true
   }
