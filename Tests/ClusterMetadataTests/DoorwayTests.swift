@@ -113,7 +113,7 @@ struct DoorwayTests {
     #expect(try cluster.answer(to: written)?.get() != nil)
     cluster.commitsAtOnce = true
     try cluster.create("lost")
-    #expect(cluster.image.topicNames.map(\.description) == ["lost", "written"])
+    #expect(cluster.image.topics(limit: .max).map(\.name.description) == ["lost", "written"])
   }
 
   @Test("a broker that could not be fenced for want of room is fenced when another lease is over")
@@ -147,7 +147,7 @@ struct DoorwayTests {
   func pages() throws {
     var cluster = try Cluster(brokers: 1)
     for name in ["c", "a", "d", "b"] { try cluster.create(name) }
-    #expect(cluster.image.topicNames.map(\.description) == ["a", "b", "c", "d"])
+    #expect(cluster.image.topics(limit: .max).map(\.name.description) == ["a", "b", "c", "d"])
     #expect(cluster.image.topics(limit: 2).map(\.name.description) == ["a", "b"])
     #expect(cluster.image.topics(after: try TopicName("b"), limit: 5).map(\.name.description) == ["c", "d"])
     #expect(cluster.image.topics(after: try TopicName("bb"), limit: 1).map(\.name.description) == ["c"])

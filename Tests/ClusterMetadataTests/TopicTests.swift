@@ -185,7 +185,7 @@ struct TopicTests {
     #expect(first.map { $0.refusal?.reason } == [nil, .invalidTopicName])
     guard case .topicsCreated(let second) = try cluster.ask(wish("two")) else { throw UnexpectedReply() }
     #expect(second.map { $0.refusal?.reason } == [nil, nil])
-    #expect(cluster.image.topicNames.map(\.description) == ["one", "two"])
+    #expect(cluster.image.topics(limit: .max).map(\.name.description) == ["one", "two"])
   }
 
   @Test("only the latest requests are remembered")
@@ -305,7 +305,7 @@ struct TopicTests {
   func spreadOfSmallTopics() throws {
     var cluster = try Cluster(brokers: 3)
     func leaders() throws -> [Int] {
-      let led = cluster.image.topicNames.compactMap { cluster.image.topic(named: $0)?.partitions.first?.leader }
+      let led = cluster.image.topics(limit: .max).compactMap { $0.partitions.first?.leader }
       return (1...3).map { id in led.count { $0 == BrokerID(id) } }
     }
     for number in 0..<9 { try cluster.create("t\(number)", replicas: 1) }

@@ -55,14 +55,14 @@ extension MetadataImage {
     topicsByID[id] = Topic(
       id: id, name: name, overrides: overrides, configuration: TopicConfiguration(accepted: overrides))
     topicIDs[name] = id
-    topicNames.insert(name, at: topicNames.partitioningIndex { $0 > name })
+    topicNames.insert(name) { $0 > name }
   }
 
   private mutating func deleteTopic(_ id: TopicID) {
     guard let topic = topicsByID[id].take() else { return }
     topicIDs[topic.name] = nil
     partitionCount -= topic.partitions.count
-    topicNames.remove(at: topicNames.partitioningIndex { $0 >= topic.name })
+    topicNames.remove { $0 >= topic.name }
   }
 
   private mutating func createPartition(_ place: TopicPartition, _ state: PartitionState) {
@@ -76,11 +76,12 @@ extension MetadataImage {
   }
 
   private mutating func remember(_ request: RememberedRequest) {
-    let replaced = rememberedByID.updateValue(request, forKey: request.id)
+    let replaced = exchange(&rememberedByID[request.id], with: request)
     if replaced == nil { rememberedOrder.append(request.id) }
     rememberedTopicsCount += request.topics.count - (replaced?.topics.count ?? 0)
     while rememberedOrder.count > Self.rememberedRequestsMax || rememberedTopicsCount > Self.rememberedTopicsMax {
-      rememberedTopicsCount -= rememberedByID.removeValue(forKey: rememberedOrder.removeFirst())?.topics.count ?? 0
+      guard let oldest = rememberedOrder.popFirst() else { break }
+      rememberedTopicsCount -= rememberedByID[oldest].take()?.topics.count ?? 0
     }
   }
 }

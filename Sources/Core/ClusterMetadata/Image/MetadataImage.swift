@@ -22,17 +22,17 @@ public struct MetadataImage: Hashable, Sendable {
   public internal(set) var activeCoordinator: CoordinatorID?
   var brokersByID: [BrokerID: Broker] = [:]
   var groupCoordinatorsByID: [GroupCoordinatorID: GroupCoordinator] = [:]
-  var topicsByID = TopicTable()
-  var topicIDs: [TopicName: TopicID] = [:]
+  var topicsByID = SharedDictionary<TopicID, Topic>()
+  var topicIDs = SharedDictionary<TopicName, TopicID>()
   /// The total number of partitions.
   public internal(set) var partitionCount = 0
   /// All topic names, in order.
-  public internal(set) var topicNames: [TopicName] = []
+  var topicNames = SharedList<TopicName>()
   /// The owner of each group shard, by index; empty before `__consumer_offsets` exists.
   public internal(set) var groupShards: [GroupShardOwner] = []
-  var rememberedByID: [String: RememberedRequest] = [:]
+  var rememberedByID = SharedDictionary<String, RememberedRequest>()
   /// The IDs of remembered requests, oldest first.
-  var rememberedOrder: [String] = []
+  var rememberedOrder = SharedList<String>()
   /// The number of topics that they name.
   var rememberedTopicsCount = 0
 
@@ -86,8 +86,8 @@ extension MetadataImage {
 
   /// A page of at most `limit` topics, ordered by name, starting after `name` or at the beginning.
   public func topics(after name: TopicName? = nil, limit: Int) -> [Topic] {
-    let start = name.map { name in topicNames.partitioningIndex { $0 > name } } ?? 0
-    return topicNames[start...].prefix(max(limit, 0)).compactMap { topic(named: $0) }
+    let names = topicNames.suffix { next in name.map { next > $0 } ?? true }
+    return names.prefix(max(limit, 0)).compactMap { topic(named: $0) }
   }
 
   /// The state of a partition.
