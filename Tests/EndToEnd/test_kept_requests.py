@@ -114,7 +114,7 @@ def test_writes_that_outlast_their_calls_are_limited(cluster):
     until("a write to the leader", lambda: not node.Produce.future(write(), timeout=30).exception(), 60)
 
 
-def test_changes_that_wait_for_a_broker_keep_no_old_metadata(cluster):
+def test_changes_that_wait_for_a_broker_share_their_metadata(cluster):
     def creation(*names):
         assignments = [{"partition": 0, "replicas": [2]}]
         return coordinator.CreateTopicsRequest(topics=[{"name": name, "assignments": assignments} for name in names])
@@ -128,6 +128,22 @@ def test_changes_that_wait_for_a_broker_keep_no_old_metadata(cluster):
             calls.append(create.future(creation(name), timeout=60))
             time.sleep(0.01)
         assert not any(call.exception() for call in calls)
+
+
+@pytest.mark.parametrize("method", ["Heartbeat", "CommitOffsets"])
+def test_cancelled_calls_do_not_pile_up_before_a_shard_that_cannot_write(cluster, method):
+    """Either request has about a third of a megabyte."""
+    offsets = [{"topic": "there", "partition": number, "metadata": "x" * 4000} for number in range(80)]
+    request = {
+        "Heartbeat": groups.HeartbeatRequest(group="g", member_id="m", topics=[f"{number:0249}" for number in range(1000)]),
+        "CommitOffsets": groups.CommitOffsetsRequest(group="g", offsets=offsets),
+    }[method]
+    call = getattr(cluster.groups(), method)
+    call(request, timeout=60)
+    with hanging(cluster.pid("broker-1")), hanging(cluster.pid("broker-2")), stays_small(cluster, "group-coordinator-1"):
+        waves = ([call.future(request, timeout=0.5) for _ in range(20)] for _ in range(20))
+        assert any("is behind" in each.exception().details() for wave in waves for each in wave)
+    until("a write to the shard", lambda: not call.future(request, timeout=30).exception(), 90)
 
 
 @pytest.mark.parametrize("topics", [[{"topic": HUGE}], [{"topic_id": b"id"}] * 10_000], ids=["huge", "many"])

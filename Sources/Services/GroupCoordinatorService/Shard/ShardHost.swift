@@ -26,8 +26,8 @@ final class ShardHost {
   private var generation = 0
   private var completions: [RequestToken: Completion] = [:]
   private var nextToken: UInt64 = 0
-  private var pending: [(records: [GroupRecord], id: WriteID)] = []
-  private var pendingRecordsCount = 0
+  private var pending: [(records: [GroupRecord], id: WriteID, bytes: Int)] = []
+  private var pendingBytes = 0
   private var isWriting = false
   private var lastWritten = WriteID(0)
   /// The writer of the current loading, once its fence is in the log.
@@ -50,7 +50,6 @@ final class ShardHost {
   private static let startPatience = Duration.seconds(10)
   /// The maximum number of pending calls, not counting heartbeats that are held until something changes.
   private static let requestsMax = 10_000
-  private static let pendingRecordsMax = 100_000
   /// The maximum number of records combined into one write.
   private static let recordsPerWriteMax = 2_000
 
@@ -71,7 +70,7 @@ final class ShardHost {
   /// Starts loading the shard.
   func open() {
     generation += 1
-    (pending, pendingRecordsCount) = ([], 0)
+    (pending, pendingBytes) = ([], 0)
     isWriting = false
     writer = nil
     handle(.opened)
@@ -96,8 +95,8 @@ final class ShardHost {
       completion(.failure(Refusal(.resourceExhausted, "shard \(log.shard) has \(Self.requestsMax) pending calls")))
       return token
     }
-    // The records of a call stay when it is cancelled. Heartbeats add few, and members must not be lost over commits.
-    guard pendingRecordsCount < Self.pendingRecordsMax || request.isHeartbeat else {
+    // The records of a call stay when it is cancelled.
+    guard pendingBytes < request.backlogBytesMax else {
       completion(.failure(Refusal(.resourceExhausted, "the log of shard \(log.shard) is behind")))
       return token
     }
@@ -133,8 +132,9 @@ final class ShardHost {
     for effect in effects {
       switch effect {
       case .append(let records, let id):
-        pending.append((records, id))
-        pendingRecordsCount += records.count
+        let bytes = records.reduce(0) { $0 + $1.weight }
+        pending.append((records, id, bytes))
+        pendingBytes += bytes
       case .reply(let token, let result):
         if case .failure = result { metrics.refusals.add() }
         completions.removeValue(forKey: token)?(result)
@@ -164,7 +164,7 @@ final class ShardHost {
   private func writeNext() {
     guard !isWriting, !isClosed, let first = pending.first else { return }
     if case .fenced? = first.records.first {
-      pendingRecordsCount -= pending.removeFirst().records.count
+      pendingBytes -= pending.removeFirst().bytes
       return load(first.records)
     }
     var records: [GroupRecord] = []
@@ -172,7 +172,7 @@ final class ShardHost {
     while let next = pending.first, records.isEmpty || records.count + next.records.count <= Self.recordsPerWriteMax {
       records += next.records
       last = next.id
-      pendingRecordsCount -= pending.removeFirst().records.count
+      pendingBytes -= pending.removeFirst().bytes
     }
     guard let writer else { preconditionFailure("a shard writes before its fence stands") }
     isWriting = true
@@ -259,7 +259,7 @@ final class ShardHost {
   private func reload(after refusal: Refusal) {
     generation += 1
     // Pending writes depend on a write that may have failed.
-    (pending, pendingRecordsCount) = ([], 0)
+    (pending, pendingBytes) = ([], 0)
     // Or `confirm` would fail with it again and again, and put off the loading each time.
     writer = nil
     metrics.reloads.add()
@@ -285,5 +285,11 @@ final class ShardHost {
 }
 
 extension GroupRequest {
-  fileprivate var isHeartbeat: Bool { if case .heartbeat = self { true } else { false } }
+  /// With this much waiting to be written, the request is refused. That is about 100,000 plain offsets.
+  fileprivate var backlogBytesMax: Int {
+    let bytes = 16 << 20
+    guard case .heartbeat(let beat) = self else { return bytes }
+    // Members must not be lost over commits, and those that say nothing new not over others' joins either.
+    return beat.subscription == nil && beat.rack == nil && beat.assignor == nil ? .max : 2 * bytes
+  }
 }
