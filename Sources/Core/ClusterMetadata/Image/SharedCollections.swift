@@ -9,12 +9,13 @@ protocol BucketKey: Hashable, Sendable {
   var spread: Int { get }
 }
 
-extension BucketKey {
-  var spread: Int { hashValue }
+extension String: BucketKey {
+  var spread: Int { Int(murmur2(utf8)) }
 }
 
-extension String: BucketKey {}
-extension TopicName: BucketKey {}
+extension TopicName: BucketKey {
+  var spread: Int { description.spread }
+}
 
 extension TopicID: BucketKey {
   /// IDs are random already.
