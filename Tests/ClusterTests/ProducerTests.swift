@@ -97,9 +97,10 @@ extension ClusterTests {
         let record = ProducerRecord(topic: topic, value: [UInt8](repeating: 7, count: 10_000))
         try await producer.send(record)
         try await cluster.signal(SIGSTOP, "broker-1")
-        var written = 1
-        // The first record's memory is freed a moment after its acknowledgement.
-        for _ in 0..<2 {
+        var (written, before) = (1, 0)
+        // There can be room again a moment later: when the first record's memory is freed, or a batch is sealed.
+        while written > before {
+          before = written
           try await Task.sleep(for: .milliseconds(200))
           while try producer.tryEnqueue(record) { written += 1 }
         }
