@@ -248,26 +248,3 @@ final class MetadataHost {
     timer = loop.schedule(after: max(deadline - loop.now, .zero)) { [weak self] in self?.handle(.timeElapsed) }
   }
 }
-
-/// The latest committed records, encoded, for nodes that are only a little behind.
-struct CommittedTail {
-  private static let keep = 20_000
-  private var start = MetadataOffset.zero
-  private var records: [[UInt8]] = []
-
-  mutating func append(_ encoded: [[UInt8]], at offset: MetadataOffset) {
-    precondition(offset == start + Int64(records.count), "committed records must come in order")
-    records += encoded
-    // Trim in large steps, so that records are rarely moved. Nodes that are up to date need all of the new ones.
-    guard records.count >= 2 * Self.keep else { return }
-    let surplus = records.count - max(Self.keep, encoded.count)
-    records.removeFirst(surplus)
-    start = start + Int64(surplus)
-  }
-
-  func records(from offset: MetadataOffset, limit: Int) -> [[UInt8]]? {
-    let index = offset - start
-    guard index >= 0, index <= Int64(records.count) else { return nil }
-    return Array(records[Int(index)...].prefix(limit))
-  }
-}

@@ -21,7 +21,10 @@ struct AdminCalls {
     router.unary(NewswireV1.Coordinator.deleteTopics) { [self] request, _ in try await deleteTopics(request) }
     router.unary(NewswireV1.Coordinator.alterTopics) { [self] request, _ in try await alterTopics(request) }
     router.unary(NewswireV1.Coordinator.describeConfigs) { [self] request, _ in try describeConfigs(request) }
-    router.unary(NewswireV1.Coordinator.electLeaders) { [self] request, _ in try await electLeaders(request) }
+    // A request that names no partitions has an outcome for each.
+    router.unary(NewswireV1.Coordinator.electLeaders, isCostly: true) { [self] request, _ in
+      try await electLeaders(request)
+    }
     router.unary(NewswireV1.Coordinator.reassignPartitions) { [self] request, _ in
       try await reassignPartitions(request)
     }
