@@ -33,8 +33,10 @@ final class ClusterLink {
   let loop: EventLoop
   private(set) var cache = MetadataCache()
   private(set) var isClosed = false
-  /// True once a node has answered.
+  /// True once a node has returned metadata.
   private var hasContact = false
+  /// True once a node has answered any call. The client may still know no other nodes.
+  private var hasAnswer = false
   private var isRaceScheduled = false
   private let bootstrap: [NodeAddress]
   private let tls: TLSContext?
@@ -75,7 +77,8 @@ final class ClusterLink {
 
   /// How long to retry a call by default.
   var patience: Duration {
-    hasContact ? configuration.requestTimeout : min(configuration.requestTimeout, configuration.connectTimeout)
+    let usual = configuration.requestTimeout
+    return hasContact || hasAnswer ? usual : min(usual, configuration.connectTimeout)
   }
 
   /// Reports a failure that will be retried.
@@ -158,7 +161,7 @@ final class ClusterLink {
   }
 
   /// Notes that a call has been answered.
-  func noteAnswer() { hasContact = true }
+  func noteAnswer() { hasAnswer = true }
 
   /// Notes that a call has failed. Before the first contact, another node gets its turn, and may have to race.
   func noteFailure(on channel: Channel) {

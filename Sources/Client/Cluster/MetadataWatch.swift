@@ -41,11 +41,11 @@ final class MetadataWatch {
 
   private var hasTooManyToName: Bool { topics.count > Self.topicsMax }
 
-  /// Adds a topic to the watch, unless that covers all topics for good.
+  /// Adds a topic to the watch. A stream for all topics covers it already.
   func include(_ topic: String) {
     // One malformed name would have the whole request refused.
     guard !hasTooManyToName, (try? TopicName(topic)) != nil, topics.insert(topic).inserted else { return }
-    if timer == nil { open(after: gathering) }
+    if timer == nil, !wasRefused { open(after: gathering) }
   }
 
   func close() {

@@ -202,9 +202,13 @@ final class GroupSession {
     guard !link.isClosed else { return }
     var request = NewswireV1.HeartbeatRequest(
       group: group, memberID: memberID, instanceID: options.instanceID ?? "", memberEpoch: heartbeat.epoch,
-      topics: heartbeat.topics, rack: cluster.configuration.rack, assignor: options.assignor ?? "",
+      topics: heartbeat.topics,
       owned: NewswireV1.TopicPartitions.grouped(heartbeat.owned),
       rebalanceTimeout: .init(options.rebalanceTimeout), clientID: cluster.configuration.clientID)
+    // Only a join names them. A heartbeat that can change nothing is taken even by a shard that is behind.
+    if !heartbeat.topics.isEmpty {
+      (request.rack, request.assignor) = (cluster.configuration.rack, options.assignor ?? "")
+    }
     if heartbeat.wait > .zero { request.wait = .init(heartbeat.wait) }
     let me = LoopBound(self, on: loop)
     coordinator.unary(
