@@ -172,7 +172,7 @@ def test_a_leader_that_refuses_the_call_gets_each_write_alone(pair, reason):
     assert (outcomes(parts), sorted(leader.alone)) == ([100, 101, 102], [0, 1, 2])
 
 
-def test_calls_share_one_to_the_leader_only_if_their_metadata_is_equal(pair):
+def test_calls_reach_the_leader_without_their_metadata(pair):
     cluster, leader = pair
     leader.expect(everything)
     stub = cluster.broker()
@@ -183,8 +183,7 @@ def test_calls_share_one_to_the_leader_only_if_their_metadata_is_equal(pair):
         calls = [stub.Produce.future(each, timeout=30, metadata=[("tag", tag)]) for each, tag in zip(requests, "aab")]
         time.sleep(0.5)
     assert [outcomes(call.result().partitions) for call in calls] == [[100], [101], [102]]
-    tags = {partition: headers["tag"] for request, headers in leader.together for partition in request.partitions}
-    assert tags == {0: "a", 1: "a", 2: "b"}
+    assert leader.together and not any("tag" in headers for _, headers in leader.together)
 
 
 @pytest.fixture

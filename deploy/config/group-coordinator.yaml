@@ -67,8 +67,8 @@ limits:
   # The maximum number of connections per listener; further ones are closed immediately.
   # connections: 10000
   # The maximum size of all received requests in memory. Beyond it, large ones are refused for a while.
-  # Decoded ones for administration and groups may take twice as much again, and so may those of watches.
-  # If not set, 16MiB for each event loop, and at least 128MiB.
+  # Decoded ones for administration and groups may take twice as much again, and so may those of watches,
+  # and writes that wait for a leader. If not set, 16MiB for each event loop, and at least 128MiB.
   # received-bytes: 128MiB
 
 shutdown:

@@ -21,7 +21,7 @@ extension GroupCalls {
     if context.callingNode?.role == .groupCoordinator {
       let image = view.image
       // Otherwise, each of the two might leave a shard to the other.
-      if let theirs = context.metadata.first(Self.ownershipKey), theirs != ownership(in: image) {
+      if let theirs = context.metadata(Self.ownershipKey), theirs != ownership(in: image) {
         throw Refusal(.notGroupCoordinator, "the owners of shards are changing")
       }
       return page(try await ownGroups(question, in: image), limit)

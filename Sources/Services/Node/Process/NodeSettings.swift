@@ -78,8 +78,8 @@ public enum NodeKeys {
   public static let receivedBytesMax = ConfigurationKey(
     "limits.received-bytes", .size((16 << 20)...(1 << 40)), example: "128MiB",
     meaning: "The maximum size of all received requests in memory. Beyond it, large ones are refused for a while. "
-      + "Decoded ones for administration and groups may take twice as much again, and so may those of watches. "
-      + "If not set, 16MiB for each event loop, and at least 128MiB.")
+      + "Decoded ones for administration and groups may take twice as much again, and so may those of watches, "
+      + "and writes that wait for a leader. If not set, 16MiB for each event loop, and at least 128MiB.")
 
   /// The grace period for calls when the node stops.
   public static let shutdownGrace = ConfigurationKey(

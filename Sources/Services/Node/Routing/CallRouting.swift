@@ -148,7 +148,7 @@ public struct CallRouting: Sendable {
 
   /// The options for forwarding a call, which name the original caller.
   ///
-  /// Its metadata stays behind. No node reads it, and each of a call's thousands of parts would keep a copy.
+  /// Its metadata stays behind. The other node needs none of it, and each of a call's thousands of parts would keep a copy.
   public static func options(_ context: CallContext, until deadline: Instant?) -> CallOptions {
     var metadata = Metadata()
     metadata.add(callerKey, context.peer.map { "\($0)" } ?? "")

@@ -36,6 +36,8 @@ struct ProduceForwarding: Sendable {
   var abandoned: Latch?
   /// Nil unless the writes are held until a leader takes them.
   var share: MemoryBudget.Share?
+  /// True if there was no room for that.
+  var isTurnedAway = false
 
   var place: TopicPartition { topic.place(writes[0].partition) }
   var isNumbered: Bool { writes[0].isNumbered }
@@ -49,7 +51,7 @@ struct ProduceForwarding: Sendable {
   mutating func hold(in budget: MemoryBudget) {
     // Only those with numbers all get a task at once.
     share = budget.share(callsBytes + sizeInBytes + (isNumbered ? Self.taskBytes : 0))
-    if share == nil { deadline = monotonicNow() }
+    if share == nil { (isTurnedAway, deadline) = (true, monotonicNow()) }
   }
 
   /// Returns the outcome of each write. `failure` is that of a `ForwardCall`.
@@ -58,6 +60,10 @@ struct ProduceForwarding: Sendable {
       // After the deadline, the stream's next writes may be on their way.
       guard monotonicNow() < deadline || doubt.isSet || failure != nil else {
         if case .nobody(let refusal) = try calls.responsible(for: place) { throw refusal }
+        if isTurnedAway {
+          throw Refusal(
+            .resourceExhausted, "too many writes wait for a leader: try again, or raise limits.received-bytes")
+        }
         throw Refusal(.deadlineExceeded, "the records could not be sent to the leader in time")
       }
       let (whole, node) = try await send(after: failure)

@@ -34,7 +34,7 @@ final class RetryTurns {
     startNext(in: id)
   }
 
-  /// Starts the jobs whose deadlines have passed, which end at once. No budget counts the records that they hold.
+  /// Starts the jobs whose deadlines have passed, which end at once.
   func startExpired(at now: Instant) {
     var expired: [Turns.Job] = []
     for id in Array(lines.keys) {
