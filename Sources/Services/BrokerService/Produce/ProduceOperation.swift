@@ -470,9 +470,8 @@ final class ProduceOperation {
     if abandoned == nil, acks != .none { abandoned = watchCaller() }
     let forwarding = ProduceForwarding(
       calls: calls, context: context, callsBytes: context.heldBytes * parts.count / max(1, writes.count),
-      topic: first.topic,
-      writes: parts.map(\.write), acks: acks, leaderEpoch: leaderEpoch, writerEpoch: writerEpoch, deadline: deadline,
-      doubt: Latch(isSet: isInDoubt), stopping: lane.stopping, abandoned: abandoned)
+      topic: first.topic, writes: parts.map(\.write), acks: acks, leaderEpoch: leaderEpoch, writerEpoch: writerEpoch,
+      deadline: deadline, doubt: Latch(isSet: isInDoubt), stopping: lane.stopping, abandoned: abandoned)
     tickets?[first.index] = window?.enter(first.place, first.producer)
     origin = origin?.with(deadline: deadline) ?? SharedOrigin(context, until: deadline)
     lane.forwarder.begin(forwarding, from: origin) { outcomes in
