@@ -7,6 +7,7 @@ import time
 import grpc
 import pytest
 
+from Harness.admin import partitions
 from Harness.cluster import Cluster, hanging, peak_bytes, until
 from Harness.stubs import broker, coordinator, groups, metadata, reason, types
 
@@ -88,13 +89,8 @@ def test_headers_are_not_forwarded(cluster):
 @contextlib.contextmanager
 def without_leader(cluster):
     """Leaves the topic "there" without one."""
-    request = metadata.DescribeTopicsRequest(topics=[{"topic": "there"}])
-
-    def has_leader():
-        return cluster.metadata("broker").DescribeTopics(request, timeout=10).topics[0].partitions[0].HasField("leader_id")
-
     with hanging(cluster.pid("broker-2")):
-        until("the loss of the leader", lambda: not has_leader(), 60)
+        until("the loss of the leader", lambda: not partitions(cluster, "there")[0].HasField("leader_id"), 60)
         yield
 
 
