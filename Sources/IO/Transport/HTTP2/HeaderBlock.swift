@@ -93,17 +93,21 @@ final class HeaderBlock: @unchecked Sendable {
 
   /// The first value for `name`, valid as long as the block exists.
   func value(_ name: StaticString) -> UnsafeRawBufferPointer? {
-    let wanted = UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount)
-    for index in entries.indices {
-      let field = self[index]
-      if field.name.elementsEqual(wanted) { return field.value }
-    }
-    return nil
+    value(named: UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount))
   }
 
   /// The first value for `name` as text.
-  func text(_ name: StaticString) -> String? {
-    value(name).map { String(decoding: $0, as: UTF8.self) }
+  func text(_ name: String) -> String? {
+    var name = name
+    return name.withUTF8 { value(named: UnsafeRawBufferPointer($0)) }.map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  private func value(named name: UnsafeRawBufferPointer) -> UnsafeRawBufferPointer? {
+    for index in entries.indices {
+      let field = self[index]
+      if field.name.elementsEqual(name) { return field.value }
+    }
+    return nil
   }
 
   /// Calls `body` with the fields in nghttp2's format. nghttp2 copies them.

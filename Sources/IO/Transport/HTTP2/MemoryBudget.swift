@@ -44,26 +44,25 @@ public final class MemoryBudget: Sendable {
   /// Sets the maximum number of bytes.
   func setLimit(_ bytes: Int) { limit.store(bytes, ordering: .relaxed) }
 
+  /// The maximum number of bytes.
+  public var bytesMax: Int { limit.load(ordering: .relaxed) }
+
   /// The number of bytes currently in use.
   public var heldBytes: Int { held.load(ordering: .relaxed) }
 
   /// True if there is room for a message of this size.
-  func hasRoom(for bytes: Int) -> Bool {
-    held.load(ordering: .relaxed) + bytes <= limit.load(ordering: .relaxed)
-  }
+  func hasRoom(for bytes: Int) -> Bool { heldBytes + bytes <= bytesMax }
 
   /// Takes `bytes` for a call that may have its `own` share already; nil if others have reached the limit.
   ///
   /// Until then any size fits, so that no call is always too large. Calls that ask at the same moment on different
   /// threads may all be let in.
   public func share(_ bytes: Int, besides own: Share? = nil) -> Share? {
-    heldBytes - (own?.bytes ?? 0) < limit.load(ordering: .relaxed) ? Share(bytes, of: self) : nil
+    heldBytes - (own?.bytes ?? 0) < bytesMax ? Share(bytes, of: self) : nil
   }
 
   /// How close the bytes in use are to the limit, together with what only adds pressure.
-  var pressure: MemoryPressure {
-    MemoryPressure(heldBytes + pressing.load(ordering: .relaxed), of: limit.load(ordering: .relaxed))
-  }
+  var pressure: MemoryPressure { MemoryPressure(heldBytes + pressing.load(ordering: .relaxed), of: bytesMax) }
 
   /// Adds to the bytes in use, or subtracts if negative.
   func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }

@@ -84,10 +84,7 @@ public struct CallContext: Sendable {
   public var metadata: Metadata { (try? headers.metadata()) ?? Metadata() }
 
   /// The first value for `key` in the caller's metadata, as it was sent. The rest is not parsed.
-  public func metadata(_ key: String) -> String? {
-    (0..<headers.count).lazy.map { headers[$0] }.first { $0.name.elementsEqual(key.utf8) }
-      .map { String(decoding: $0.value, as: UTF8.self) }
-  }
+  public func metadata(_ key: String) -> String? { headers.text(key) }
 
   /// About the memory that the call takes apart from its messages, for as long as anything refers to it.
   public var heldBytes: Int { headers.listBytes + 2 << 10 }

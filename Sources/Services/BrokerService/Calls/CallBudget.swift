@@ -15,10 +15,9 @@ struct CallBudget {
     case task = 7680
   }
 
-  private let bytesMax: Int
   private let memory: MemoryBudget
 
-  init(bytesMax: Int) { (self.bytesMax, memory) = (bytesMax, MemoryBudget(bytesMax: bytesMax)) }
+  init(bytesMax: Int) { memory = MemoryBudget(bytesMax: bytesMax) }
 
   /// Admits a call with `count` items, besides those that it has already, or refuses it with RESOURCE_EXHAUSTED.
   ///
@@ -29,10 +28,10 @@ struct CallBudget {
   ) throws(Refusal) -> MemoryBudget.Share? {
     guard count > 1, context.callingNode?.role ?? .broker == .broker else { return nil }
     if let share = memory.share(count * item.rawValue, besides: own) { return share }
-    let held = memory.heldBytes
+    let (held, limit) = (memory.heldBytes >> 20, memory.bytesMax >> 20)
     throw Refusal(
       .resourceExhausted,
-      "the partitions of open calls take \(held >> 20) MiB, and limits.call-bytes of this broker is \(bytesMax >> 20) MiB"
+      "the partitions of open calls take \(held) MiB, and limits.call-bytes of this broker is \(limit) MiB"
     )
   }
 }

@@ -56,9 +56,8 @@ final class Forwarder: DeferredWork {
   func retry(_ write: ForwardCall.Write, after failure: (any Error)?) {
     var write = write
     write.forwarding.hold(in: lane.limits.held)
-    if write.forwarding.isTurnedAway { return startTask(for: write, after: failure) {} }
     // A leader would keep a numbered write waiting for an earlier one that is behind it in the line.
-    guard !write.forwarding.isNumbered else { return startTask(for: write, after: failure) {} }
+    if write.forwarding.isNumbered || write.forwarding.isTurnedAway { return startTask(for: write, after: failure) {} }
     let (place, deadline) = (write.forwarding.place, write.forwarding.deadline)
     retryTurns.add(for: place, ledBy: lane.image.partition(place)?.leader, until: deadline) { [self, write] done in
       startTask(for: write, after: failure, done)
