@@ -281,9 +281,9 @@ private final class TrustsOlderRecords: Wiring {
 
 private final class AdmitsLateCommits: Wiring {
   override func events(_ event: GroupShard.Event) -> [GroupShard.Event] {
-    guard case .requestReceived(.commitOffsets(var commit), let token) = event else { return [event] }
+    guard case .requestReceived(.commitOffsets(var commit), let token, let mayGrow) = event else { return [event] }
     commit.number = 0
-    return [.requestReceived(.commitOffsets(commit), token)]
+    return [.requestReceived(.commitOffsets(commit), token, mayGrow: mayGrow)]
   }
 }
 

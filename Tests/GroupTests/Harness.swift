@@ -13,6 +13,7 @@ struct Harness {
   var answers: [RequestToken: Result<GroupReply, Refusal>] = [:]
   var resignations: [Refusal] = []
   var writesAtOnce = true
+  var mayGrow = true
   private var nextToken: UInt64 = 1
 
   static let orders = GroupTopic(id: UUID128(high: 0, low: 1), partitionCount: 6)
@@ -79,7 +80,7 @@ struct Harness {
   mutating func send(_ request: GroupRequest) -> RequestToken {
     let token = RequestToken(nextToken)
     nextToken += 1
-    handle(.requestReceived(request, token))
+    handle(.requestReceived(request, token, mayGrow: mayGrow))
     return token
   }
 

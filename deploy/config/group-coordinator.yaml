@@ -70,6 +70,9 @@ limits:
   # Decoded ones for administration and groups may take twice as much again, and so may those of watches,
   # and writes that wait for a leader. If not set, 16MiB for each event loop, and at least 128MiB.
   # received-bytes: 128MiB
+  # The memory that groups may take: about 200 bytes for each offset, and as many for each assigned partition. Beyond it,
+  # new members and offsets are refused. The present members can work on.
+  # group-bytes: 1GiB
 
 shutdown:
   # How long running calls may take to finish when the node stops, before they are aborted.

@@ -8,6 +8,7 @@ struct GroupCoordinatorMetrics: Sendable {
   let reloads: Counter
   let shards: Gauge
   let loadingShards: Gauge
+  let groupBytes: Gauge
 
   init(_ metrics: Metrics) {
     requests = metrics.counter(
@@ -24,5 +25,9 @@ struct GroupCoordinatorMetrics: Sendable {
       GaugeDescription(
         "newswire_group_coordinator_shards_loading",
         "Those of them that are being loaded, and serve no group meanwhile."))
+    groupBytes = metrics.gauge(
+      GaugeDescription(
+        "newswire_group_coordinator_group_bytes",
+        "The estimated memory of their groups, as limits.group-bytes counts it."))
   }
 }

@@ -44,7 +44,11 @@ public final class GroupCoordinatorNode: NodeService {
       meaning: "How long committed offsets are kept after the last member has left the group.")
     static let members = ConfigurationKey(
       "groups.members", .integer(1...100_000), default: "1000", meaning: "The maximum number of members in a group.")
-    static let all: [any ConfigurationSetting] = [session, heartbeat, retention, members]
+    static let groupBytes = ConfigurationKey(
+      "limits.group-bytes", .size((8 << 20)...(1 << 40)), default: "1GiB",
+      meaning: "The memory that groups may take: about 200 bytes for each offset, and as many for each assigned "
+        + "partition. Beyond it, new members and offsets are refused. The present members can work on.")
+    static let all: [any ConfigurationSetting] = [session, heartbeat, retention, members, groupBytes]
   }
 
   private init(_ environment: NodeEnvironment) {
@@ -57,7 +61,8 @@ public final class GroupCoordinatorNode: NodeService {
     policy.membersPerGroupMax = configuration.value(Keys.members)
     self.policy = policy
     channels = NodeChannels(tls: environment.clientTLS)
-    shards = ShardDirectory(environment: environment, channels: channels, policy: policy)
+    shards = ShardDirectory(
+      environment: environment, channels: channels, policy: policy, bytesMax: configuration.value(Keys.groupBytes))
     coordinators = environment.coordinatorChannel()
     var random = SystemRandom()
     incarnation = UUID128(random: &random)

@@ -61,7 +61,8 @@ final class SimulatedShard {
   func submit(_ request: GroupRequest, _ reply: @escaping (Result<GroupReply, Refusal>) -> Void) {
     nextToken += 1
     completions[RequestToken(nextToken)] = reply
-    handle(.requestReceived(request, RequestToken(nextToken)))
+    // Now and then, other shards have taken all the memory.
+    handle(.requestReceived(request, RequestToken(nextToken), mayGrow: !nextToken.isMultiple(of: 7)))
   }
 
   private func handle(_ event: GroupShard.Event) {

@@ -37,6 +37,7 @@ extension ActiveShard {
     let metadata = try checkJoin(heartbeat)
     let key = MemberKey(group: heartbeat.group, member: heartbeat.member)
     let (known, predecessor) = earlierSelf(heartbeat)
+    try checkGrowth(from: known?.metadata, to: metadata)
     if let predecessor { remove(predecessor, from: heartbeat.group) }
     emit(.memberChanged(heartbeat.group, heartbeat.member, metadata))
     if predecessor != nil { emit(.targetChanged(heartbeat.group, heartbeat.member, known?.target ?? [])) }
@@ -124,6 +125,7 @@ extension ActiveShard {
     metadata.rack = heartbeat.rack ?? metadata.rack
     metadata.assignor = heartbeat.assignor ?? metadata.assignor
     guard metadata != member.metadata else { return }
+    try checkGrowth(from: member.metadata, to: metadata)
     emit(.memberChanged(heartbeat.group, heartbeat.member, metadata))
     rebalance(heartbeat.group, since: member.metadata, to: metadata)
   }
@@ -149,6 +151,13 @@ extension ActiveShard {
   func checkRoom(for group: GroupID) throws(Refusal) {
     guard table.groups.count < policy.groupsPerShardMax || table.groups[group] != nil else {
       throw Refusal(.resourceExhausted, "the shard has \(table.groups.count) groups, the maximum")
+    }
+  }
+
+  /// Throws if groups may not grow, and the member is new (`before` is nil) or names further topics.
+  private func checkGrowth(from before: MemberMetadata?, to after: MemberMetadata) throws(Refusal) {
+    guard mayGrow || before.map({ Set($0.subscription).isSuperset(of: after.subscription) }) == true else {
+      throw .groupsAreTooLarge
     }
   }
 

@@ -1,6 +1,11 @@
 import Model
 
 extension ActiveShard {
+  /// An offset's metadata may change freely within this size, even if groups may not grow.
+  private static let smallMetadataBytes = 64
+  /// Then, this much may still wait in lists of offsets.
+  private static let waitingListsBytes = 1 << 20
+
   /// Commits offsets. Each succeeds or fails separately.
   mutating func commitOffsets(_ request: CommitOffsets) throws(Refusal) -> [Refusal?] {
     try checkSize(request.offsets.count)
@@ -15,6 +20,7 @@ extension ActiveShard {
             "the metadata has \(commit.metadata.utf8.count) bytes; at most \(policy.offsetMetadataBytesMax) are allowed",
             field: "metadata")
         }
+        guard mayGrow || !grows(by: commit, of: request) else { throw .groupsAreTooLarge }
         guard isInTime(commit.place, request) else { return nil }
         let offset = CommittedOffset(
           offset: commit.offset, leaderEpoch: commit.leaderEpoch, writtenIn: commit.writtenIn,
@@ -25,6 +31,13 @@ extension ActiveShard {
         return error
       }
     }
+  }
+
+  /// True if the commit takes more memory. A member's first one for a partition does not count, so that it can work on.
+  private func grows(by commit: CommitOffsets.Commit, of request: CommitOffsets) -> Bool {
+    let before = table.groups[request.group]?.offsets[commit.place]
+    return before == nil && request.member == nil
+      || commit.metadata.utf8.count > max(before?.metadata.utf8.count ?? 0, Self.smallMetadataBytes)
   }
 
   /// Returns false for a late commit that would overwrite a newer one by the same member for the same partition.
@@ -92,6 +105,9 @@ extension ActiveShard {
   func fetchOffsets(_ request: FetchOffsets) throws(Refusal) -> [FetchedOffset] {
     try checkSize(request.places?.count ?? 0)
     if let committer = request.member { _ = try checkMember(committer, of: request.group) }
+    guard mayGrow || outbox.weight < Self.waitingListsBytes else {
+      throw Refusal(.resourceExhausted, "too many answers wait for the log of this group's shard")
+    }
     let offsets = table.groups[request.group]?.offsets ?? [:]
     return (request.places ?? offsets.keys.sorted()).map { FetchedOffset(place: $0, committed: offsets[$0]) }
   }
@@ -125,6 +141,7 @@ extension ActiveShard {
       let old = group.offsets[reset.place]?.offset
       do throws(Refusal) {
         try checkPlace(reset.place, reset.offset)
+        guard mayGrow || old != nil else { throw .groupsAreTooLarge }
         let offset = CommittedOffset(offset: reset.offset, leaderEpoch: nil, committedAt: time)
         if !validateOnly { emit(.offsetCommitted(id, reset.place, offset)) }
         return ResetOffset(place: reset.place, old: old, new: .success(reset.offset))

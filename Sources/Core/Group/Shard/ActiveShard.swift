@@ -59,6 +59,8 @@ struct ActiveShard: Sendable {
   private(set) var instant: Instant
   /// The wall-clock time of the current event.
   private(set) var time: Timestamp
+  /// False if the current request must not take more memory.
+  private(set) var mayGrow = true
 
   init(table: GroupTable, topics: GroupTopics, policy: GroupPolicy, at now: Instant, time: Timestamp) {
     self.table = table
@@ -96,10 +98,10 @@ struct ActiveShard: Sendable {
   }
 
   mutating func decide(
-    _ request: GroupRequest, _ token: RequestToken, at now: Instant, time: Timestamp,
+    _ request: GroupRequest, _ token: RequestToken, mayGrow: Bool, at now: Instant, time: Timestamp,
     into effects: inout [GroupShard.Effect]
   ) {
-    (instant, self.time) = (now, time)
+    (instant, self.time, self.mayGrow) = (now, time, mayGrow)
     do throws(Refusal) {
       if let reply = try reply(to: request, token) { answer(token, .success(reply)) }
     } catch {
@@ -216,4 +218,11 @@ struct ActiveShard: Sendable {
     answers = []
     effects += outbox.takeReady()
   }
+}
+
+extension Refusal {
+  /// For requests that would make groups grow, when they may not.
+  static let groupsAreTooLarge = Refusal(
+    .resourceExhausted,
+    "the groups have used up limits.group-bytes of their group coordinator: delete some, or raise it")
 }

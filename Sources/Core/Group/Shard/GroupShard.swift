@@ -16,8 +16,8 @@ public struct GroupShard: Sendable {
     case written(upTo: WriteID)
     /// A write failed or its outcome is unknown, or this node no longer owns the shard.
     case lost(Refusal)
-    /// A request has arrived.
-    case requestReceived(GroupRequest, RequestToken)
+    /// A request has arrived. If the `weight` of all shards of this node has reached its limit, groups may not grow.
+    case requestReceived(GroupRequest, RequestToken, mayGrow: Bool = true)
     /// The caller no longer waits for the reply.
     case requestCancelled(RequestToken)
     /// The topics have changed. Those in `deleted` no longer exist.
@@ -92,6 +92,11 @@ public struct GroupShard: Sendable {
     }
   }
 
+  /// About the memory that the groups and the waiting replies take, in bytes.
+  public var weight: Int {
+    if case .active(let shard) = phase { shard.table.weight + shard.outbox.weight } else { table.weight }
+  }
+
   /// The number of held heartbeats.
   public var heldCount: Int { if case .active(let shard) = phase { shard.held.count } else { 0 } }
 
@@ -111,8 +116,8 @@ public struct GroupShard: Sendable {
     case .lost(let refusal):
       if case .active(var shard) = phase { remains = shard.abandon(refusal, at: now, into: &effects) }
       (phase, loss) = (.closed(refusal), refusal)
-    case .requestReceived(let request, let token):
-      let isActive = withActive { $0.decide(request, token, at: now, time: time, into: &effects) }
+    case .requestReceived(let request, let token, let mayGrow):
+      let isActive = withActive { $0.decide(request, token, mayGrow: mayGrow, at: now, time: time, into: &effects) }
       if !isActive { effects.append(.reply(token, .failure(refusalWhileInactive))) }
     case .requestCancelled(let token): withActive { $0.cancel(token) }
     case .topicsChanged(let topics, let deleted):

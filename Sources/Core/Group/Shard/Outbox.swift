@@ -6,9 +6,13 @@ struct Outbox: Sendable {
     let token: RequestToken
     var answer: Result<GroupReply, Refusal>
     let after: WriteID
+
+    var weight: Int { (try? answer.get())?.weight ?? 0 }
   }
 
   private var parked: [ParkedAnswer] = []
+  /// About the memory that the replies take, in bytes.
+  private(set) var weight = 0
   private var lastWrite = WriteID(0)
   /// The last write that is complete.
   private var written = WriteID(0)
@@ -27,18 +31,22 @@ struct Outbox: Sendable {
 
   /// Holds a reply until all writes so far are complete.
   mutating func park(_ token: RequestToken, _ answer: Result<GroupReply, Refusal>) {
-    parked.append(ParkedAnswer(token: token, answer: answer, after: lastWrite))
+    let answer = ParkedAnswer(token: token, answer: answer, after: lastWrite)
+    parked.append(answer)
+    weight += answer.weight
   }
 
   /// Replaces the reply to `token`, if it has not been sent yet.
   mutating func replace(_ token: RequestToken, with answer: Result<GroupReply, Refusal>) {
     guard let index = parked.lastIndex(where: { $0.token == token }) else { return }
+    weight -= parked[index].weight
     parked[index].answer = answer
+    weight += parked[index].weight
   }
 
   /// Drops the reply to `token`, if it has not been sent yet.
   mutating func withdraw(_ token: RequestToken) {
-    if let index = parked.firstIndex(where: { $0.token == token }) { parked.remove(at: index) }
+    if let index = parked.firstIndex(where: { $0.token == token }) { weight -= parked.remove(at: index).weight }
   }
 
   /// Records that all writes up to `id` are complete.
@@ -48,12 +56,13 @@ struct Outbox: Sendable {
   mutating func takeReady() -> [GroupShard.Effect] {
     let count = parked.firstIndex { $0.after > written } ?? parked.count
     defer { parked.removeFirst(count) }
+    for answer in parked[..<count] { weight -= answer.weight }
     return parked[..<count].map { .reply($0.token, $0.answer) }
   }
 
   /// Refuses all waiting requests, as the writes they depend on may fail.
   mutating func takeAll(refusing refusal: Refusal) -> [GroupShard.Effect] {
-    defer { parked = [] }
+    defer { (parked, weight) = ([], 0) }
     return parked.map { .reply($0.token, .failure(refusal)) }
   }
 }

@@ -50,12 +50,22 @@ public struct ConsumerGroup: Hashable, Sendable {
     members[id, default: Member()].assignment = assignment
     for place in assignment.held { owners[place] = id }
   }
+
+  /// Removes member `id`, which frees its partitions.
+  mutating func remove(_ id: MemberID) {
+    setAssignment(nil, of: id)
+    members[id] = nil
+    members.shrinkIfSparse()
+    owners.shrinkIfSparse()
+  }
 }
 
 /// The groups of a shard, built from its records.
 public struct GroupTable: Hashable, Sendable {
   /// The groups.
   public internal(set) var groups: [GroupID: ConsumerGroup] = [:]
+  /// The sum of the groups' `contentsWeight`.
+  private var contentsWeight = 0
 
   /// Creates an empty table.
   public init() {}
@@ -63,17 +73,34 @@ public struct GroupTable: Hashable, Sendable {
   /// The groups' IDs, in order.
   public var groupIDs: [GroupID] { groups.keys.sorted() }
 
+  /// About the memory that the groups take, in bytes.
+  public var weight: Int { groups.count * ConsumerGroup.emptyWeight + contentsWeight }
+
   /// Applies a record to the groups. Cannot fail.
   public mutating func apply(_ record: GroupRecord) {
+    contentsWeight -= weight(ofSubject: record.key)
+    change(by: record)
+    contentsWeight += weight(ofSubject: record.key)
+  }
+
+  /// The weight of what a record with this key can change.
+  private func weight(ofSubject key: GroupRecord.Key) -> Int {
+    switch key {
+    case .fence, .group: 0
+    case .member(let id, let member), .target(let id, let member), .assignment(let id, let member):
+      groups[id]?.members[member]?.weight ?? 0
+    case .offset(let id, let place): groups[id]?.offsets[place]?.weight ?? 0
+    }
+  }
+
+  private mutating func change(by record: GroupRecord) {
     switch record {
     case .fenced: break
     case .groupChanged(let id, let metadata): groups[id, default: ConsumerGroup()].metadata = metadata
-    case .groupRemoved(let id): groups[id] = nil
+    case .groupRemoved(let id): contentsWeight -= groups.removeValue(forKey: id)?.contentsWeight ?? 0
     case .memberChanged(let id, let member, let metadata):
       groups[id, default: ConsumerGroup()].members[member, default: Member()].metadata = metadata
-    case .memberRemoved(let id, let member):
-      groups[id]?.setAssignment(nil, of: member)
-      groups[id]?.members[member] = nil
+    case .memberRemoved(let id, let member): groups[id]?.remove(member)
     case .targetChanged(let id, let member, let target):
       groups[id, default: ConsumerGroup()].members[member, default: Member()].target = target
     case .targetRemoved(let id, let member): groups[id]?.members[member]?.target = []
@@ -84,8 +111,16 @@ public struct GroupTable: Hashable, Sendable {
       groups[id, default: ConsumerGroup()].offsets[place] = offset
     case .offsetRemoved(let id, let place):
       groups[id]?.offsets[place] = nil
+      groups[id]?.offsets.shrinkIfSparse()
       // A group that never had members exists only as long as it has offsets.
       if groups[id] == ConsumerGroup() { groups[id] = nil }
     }
+  }
+}
+
+extension Dictionary {
+  /// Frees the room that removed entries have left, once that is most of it.
+  fileprivate mutating func shrinkIfSparse() {
+    if count < capacity / 8 { self = Dictionary(uniqueKeysWithValues: lazy.map { ($0.key, $0.value) }) }
   }
 }

@@ -102,19 +102,6 @@ extension GroupRecord {
     }
   }
 
-  /// About the memory that the record takes, in bytes.
-  public var weight: Int {
-    let contents =
-      switch self {
-      case .memberChanged(_, _, let member): member.subscription.reduce(0) { $0 + $1.description.utf8.count + 48 }
-      case .targetChanged(_, _, let places): 32 * places.count
-      case .assignmentChanged(_, _, let member): 32 * (member.assigned.count + member.pendingRevocation.count)
-      case .offsetCommitted(_, _, let offset): offset.metadata.utf8.count
-      default: 0
-      }
-    return 160 + contents
-  }
-
   /// True if the record removes its key.
   public var isTombstone: Bool {
     switch self {

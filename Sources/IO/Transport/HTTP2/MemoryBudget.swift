@@ -1,6 +1,6 @@
 import Synchronization
 
-/// A limit for the memory that messages or calls take across all connections of the process.
+/// A limit for the memory that messages, calls or what they leave behind take across all connections of the process.
 public final class MemoryBudget: Sendable {
   /// The memory of one call. It counts until this is released.
   public final class Share: Sendable {
@@ -50,8 +50,8 @@ public final class MemoryBudget: Sendable {
   /// The number of bytes currently in use.
   public var heldBytes: Int { held.load(ordering: .relaxed) }
 
-  /// True if there is room for a message of this size.
-  func hasRoom(for bytes: Int) -> Bool { heldBytes + bytes <= bytesMax }
+  /// True if there is room for this many more bytes.
+  public func hasRoom(for bytes: Int) -> Bool { heldBytes + bytes <= bytesMax }
 
   /// Takes `bytes` for a call that may have its `own` share already; nil if others have reached the limit.
   ///
@@ -65,7 +65,7 @@ public final class MemoryBudget: Sendable {
   var pressure: MemoryPressure { MemoryPressure(heldBytes + pressing.load(ordering: .relaxed), of: bytesMax) }
 
   /// Adds to the bytes in use, or subtracts if negative.
-  func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
+  public func add(_ bytes: Int) { held.wrappingAdd(bytes, ordering: .relaxed) }
 
   /// Adds to the pressure alone, or subtracts if negative.
   func addPressure(_ bytes: Int) { pressing.wrappingAdd(bytes, ordering: .relaxed) }

@@ -5,6 +5,7 @@ internal import Node
 internal import Observability
 internal import Runtime
 internal import Synchronization
+internal import Transport
 
 /// The shards that this node owns, each on its event loop.
 ///
@@ -25,9 +26,12 @@ final class ShardDirectory: Sendable {
   private let id: GroupCoordinatorID
   private let metrics: GroupCoordinatorMetrics
   private let loads = LoadNumbers()
+  private let memory: MemoryBudget
   private let state = Mutex(State())
 
-  init(environment: NodeEnvironment, channels: NodeChannels, policy: GroupPolicy) {
+  /// The groups of all shards stop growing at `bytesMax`.
+  init(environment: NodeEnvironment, channels: NodeChannels, policy: GroupPolicy, bytesMax: Int) {
+    memory = MemoryBudget(bytesMax: bytesMax)
     self.environment = environment
     self.channels = channels
     self.policy = policy
@@ -117,7 +121,7 @@ final class ShardDirectory: Sendable {
       let host = LoopBound(
         ShardHost(
           log: log, epoch: owner.epoch, owner: id, topics: state.topics, policy: policy, loads: loads,
-          logger: environment.logger, metrics: metrics),
+          memory: memory, logger: environment.logger, metrics: metrics),
         on: loop)
       state.shards[index] = host
       state.epochs[index] = owner.epoch

@@ -4,6 +4,7 @@ internal import Model
 internal import Node
 internal import Observability
 internal import Runtime
+internal import Transport
 
 /// Runs `GroupShard`, which makes the decisions for one shard's groups: provides its clock, its log and its callers.
 ///
@@ -43,6 +44,15 @@ final class ShardHost {
   private var call: (task: Task<Void, Never>, leader: BrokerID?)?
 
   private let loads: LoadNumbers
+  /// For the groups of all shards.
+  private let memory: MemoryBudget
+  /// This shard's part of it.
+  private var weight = 0 {
+    didSet {
+      memory.add(weight - oldValue)
+      metrics.groupBytes.add(weight - oldValue)
+    }
+  }
 
   /// The pause before loading again, and a longer one once that has failed for `startPatience`: each attempt writes a fence.
   private static let reloadAfter = (first: Duration.milliseconds(200), later: Duration.seconds(1))
@@ -55,9 +65,10 @@ final class ShardHost {
 
   init(
     log: ShardLog, epoch: ShardEpoch, owner: GroupCoordinatorID, topics: GroupTopics, policy: GroupPolicy,
-    loads: LoadNumbers, logger: Logger, metrics: GroupCoordinatorMetrics
+    loads: LoadNumbers, memory: MemoryBudget, logger: Logger, metrics: GroupCoordinatorMetrics
   ) {
     self.loads = loads
+    self.memory = memory
     loop = log.loop
     self.log = log
     self.epoch = epoch
@@ -101,7 +112,7 @@ final class ShardHost {
       return token
     }
     completions[token] = completion
-    handle(.requestReceived(request, token))
+    handle(.requestReceived(request, token, mayGrow: memory.hasRoom(for: 1)))
     return token
   }
 
@@ -129,6 +140,7 @@ final class ShardHost {
   private func handle(_ event: GroupShard.Event) {
     var effects: [GroupShard.Effect] = []
     core.handle(event, at: loop.now, time: wallClock(), into: &effects)
+    weight = core.weight
     for effect in effects {
       switch effect {
       case .append(let records, let id):
