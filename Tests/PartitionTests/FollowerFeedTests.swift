@@ -102,6 +102,17 @@ struct FollowerFeedTests {
     #expect(bench.turn().reads.map(\.from.rawValue) == [10])
   }
 
+  @Test("a read that has failed leaves its room in flight to others, and is not repeated")
+  func failed() throws {
+    var bench = FeedBench()
+    for place in [a, b, c] { bench.agree(place, end: 10, catchingUp: true) }
+    let reads = bench.turn().reads
+    try #require(reads.count == 2)
+    for read in reads { bench.handle(.failed(read)) }
+    #expect(bench.turn().readPlaces == [2])
+    #expect(reads.allSatisfy(bench.feed.awaits))
+  }
+
   @Test("a read that is put off is requested again when the last stalled one of its folder has ended")
   func putOff() throws {
     var bench = FeedBench()

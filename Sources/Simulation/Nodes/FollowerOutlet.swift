@@ -147,6 +147,7 @@ final class FollowerOutlet {
       let bytes = batches.reduce(0) { $0 + $1.bytes.count }
       handle(.sent(read, bytes: bytes, nextOffset: last.header.nextOffset))
     } catch {
+      handle(.failed(read))
       replica.found(error)
       world.after(.seconds(1), broker) { [self] in
         if feed.awaits(read) { askAgain(read.place) }

@@ -49,6 +49,8 @@ public enum FeedEvent: Hashable, Sendable {
   case stalled(FeedRead, folder: UUID128)
   /// A read was not begun, because its folder is stalled. It is requested again once that is over.
   case putOff(FeedRead, folder: UUID128)
+  /// A read has failed. It no longer counts as in flight, and its partition rests until it is `dropped`.
+  case failed(FeedRead)
   /// The disk has answered a read, with or without success.
   case diskAnswered(FeedRead, folder: UUID128)
   /// Decide what to send now. Sent after other events, and when a requested wake-up is due.

@@ -113,6 +113,7 @@ public struct FollowerFeed: Sendable {
     case .putOff(let read, let folder):
       stalls[folder]?.putOff[read.place] = read
       release(read, &quota)
+    case .failed(let read): release(read, &quota)
     case .diskAnswered(let read, let folder): diskAnswered(read, folder)
     case .turnCame: takeTurns(now, &quota, into: &effects)
     }

@@ -223,6 +223,9 @@ final class FollowerFeeder {
 
   private func failed(_ read: FeedRead, _ failure: LogFailure) {
     guard feed.awaits(read), let fed = fed[read.place] else { return }
+    // Retention has overtaken the read.
+    if case .deleted = failure { return askAgain(read.place) }
+    handle(.failed(read))
     fed.partition.report(failure)
     if case .damaged = failure, let epoch = fed.partition.log.history.epoch(toSalvage: read.from) {
       var notice = delivery(of: fed, at: read.from)
