@@ -234,6 +234,11 @@ final class ClusterLink {
     tell([.deleted(topic)])
   }
 
+  /// Forgets topics that nobody uses, so that they are looked up when somebody does.
+  func forgetTopics(besides used: Set<String>) {
+    for topic in cache.topics.keys.filter({ !used.contains($0) }) { cache.drop(topic) }
+  }
+
   /// Closes the channels to nodes that no longer exist.
   private func forgetChannels() {
     directRoutes = [:]

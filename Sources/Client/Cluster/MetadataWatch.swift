@@ -74,6 +74,8 @@ final class MetadataWatch {
       link.channel(watched).open(NewswireV1.Metadata.watchTopics, handler: handler)
     call = fresh
     let names = wasRefused || hasTooManyToName ? [] : topics.sorted()
+    // An earlier stream may have brought all topics, and nothing would keep the others up to date.
+    if !names.isEmpty { link.forgetTopics(besides: topics) }
     fresh.send(.init(topics: names.map { NewswireV1.TopicReference(topic: $0) }, includeInternal: true))
     fresh.finishSending()
   }

@@ -374,6 +374,24 @@ struct ConsumerTests {
     await cluster.stop()
   }
 
+  @Test("once its watch finds room again, a client no longer trusts what it has heard of other topics")
+  func narrowedWatch() async throws {
+    try await FakeCluster.with { cluster, client in
+      cluster.create("other", partitions: 1)
+      cluster.state.withLock { $0.refusesNamedWatches = true }
+      try await client.producer().send(ProducerRecord(topic: "t", value: "first"))
+      try await cluster.wait { $0.watched == [] }
+      cluster.state.withLock { $0.refusesNamedWatches = false }
+      await cluster.stop(1, grace: .milliseconds(200))
+      try await cluster.start(1)
+      try await cluster.wait { $0.watched == ["t"] }
+      cluster.grow("other")
+      let producer = client.producer()
+      // This key belongs to the second of two partitions.
+      #expect(try await producer.send(ProducerRecord(topic: "other", key: "d", value: "later")).partition == 1)
+    }
+  }
+
   @Test("a client that only administers finds a node at its new address")
   func movedNode() async throws {
     let cluster = try await FakeCluster(brokers: 2)

@@ -52,6 +52,8 @@ final class FakeCluster: Sendable {
     var cutOff: Set<Int32> = []
     /// True if there is no room for watches that name their topics.
     var refusesNamedWatches = false
+    /// The topics of the latest watch that was accepted; empty for all.
+    var watched: [String]?
     var faults: [Fault] = []
     var producerIDs: Int64 = 0
     /// Batches that are larger are refused.
@@ -127,6 +129,10 @@ final class FakeCluster: Sendable {
 
   func stop() async {
     for id in servers.withLock({ $0.keys.sorted() }) { await stop(id) }
+  }
+
+  func wait(until isMet: (State) -> Bool) async throws {
+    while !isMet(state.withLock { $0 }) { try await Task.sleep(for: .milliseconds(10)) }
   }
 
   var bootstrap: String {

@@ -38,6 +38,7 @@ extension FakeCluster {
     router.serverStreaming(NewswireV1.Metadata.watchTopics) { [self] request, writer, _ in
       let names = request.topics.isEmpty ? nil : request.topics.map(\.topic)
       if names != nil, state.withLock({ $0.refusesNamedWatches }) { throw refusal(.resourceExhausted) }
+      state.withLock { $0.watched = names ?? [] }
       var seen: Int64 = -1
       while !Task.isCancelled {
         let version = state.withLock { $0.version }

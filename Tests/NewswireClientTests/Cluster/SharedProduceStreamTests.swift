@@ -16,17 +16,13 @@ struct SharedProduceStreamTests {
     }
   }
 
-  private func wait(for cluster: FakeCluster, until isMet: (FakeCluster.State) -> Bool) async throws {
-    while !isMet(cluster.state.withLock { $0 }) { try await Task.sleep(for: .milliseconds(10)) }
-  }
-
   @Test("lets a producer pass those that wait, even if they fill it", arguments: [1, 450])
   func passing(waiting: Int) async throws {
     try await with(Array(repeating: .delay(.seconds(300)), count: waiting)) { cluster, client in
       var options = ProducerOptions()
       options.requestTimeout = .seconds(100)
       for _ in 0..<waiting { try await client.producer(options).enqueue(record) }
-      try await wait(for: cluster) { $0.produceCalls >= waiting }
+      try await cluster.wait { $0.produceCalls >= waiting }
       #expect(try await client.producer().send(record).offset == 0)
       #expect((1..<20).contains(cluster.state.withLock { $0.produceStreams.opened }))
     }
@@ -37,7 +33,7 @@ struct SharedProduceStreamTests {
     try await with { cluster, client in
       let producer = client.producer()
       try await producer.send(record)
-      try await wait(for: cluster) { $0.produceStreams.closed == 1 }
+      try await cluster.wait { $0.produceStreams.closed == 1 }
       #expect(try await producer.send(record).offset == 1)
       #expect(cluster.state.withLock { $0.produceStreams.opened } == 2)
     }
@@ -53,7 +49,7 @@ struct SharedProduceStreamTests {
       let written = try await client.producer(options).send(record)
       #expect(written.offset == 0)
       #expect(try cluster.values("t", 0) == ["v"])
-      try await wait(for: cluster) { $0.produceStreams.closed > 0 }
+      try await cluster.wait { $0.produceStreams.closed > 0 }
     }
   }
 
@@ -62,7 +58,7 @@ struct SharedProduceStreamTests {
     try await with([.delay(.seconds(6)), .delay(.seconds(300))]) { cluster, client in
       let patient = client.producer()
       try await patient.enqueue(record)
-      try await wait(for: cluster) { $0.produceCalls >= 1 }
+      try await cluster.wait { $0.produceCalls >= 1 }
       var hasty = ProducerOptions()
       hasty.requestTimeout = .seconds(1)
       try await client.producer(hasty).send(record)
