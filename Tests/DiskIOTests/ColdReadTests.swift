@@ -79,6 +79,28 @@ struct ColdReadTests {
     try await log.close()
   }
 
+  @Test("lookups that are given up do not pile up behind those that wait for the disk")
+  func givenUp() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let log = try await bench.open(bench.folder())
+    _ = try await log.append([try batch(1, bytes: 1000)])
+    let keptCount: Int = try await log.get { log in
+      let answer = try log.read(from: .zero, bytesMax: 1000, below: log.writtenEndOffset, check: .lookUp)
+      guard case .lookUp(let search) = answer else { return .max }
+      // The disk's answers cannot arrive before this returns.
+      var keptCount = 10_000
+      for _ in 0..<keptCount {
+        let givenUp = Latch()
+        log.look(up: search, unless: givenUp) { _ in keptCount -= 1 }
+        givenUp.set()
+      }
+      return keptCount
+    }
+    #expect(keptCount < 400)
+    try await log.close()
+  }
+
   @Test("cached bytes are not taken for cold ones when threads compete for the processors")
   func preempted() throws {
     let url = FileManager.default.temporaryDirectory.appending(path: "newswire-\(UUID())")

@@ -261,15 +261,7 @@ extension PartitionLog {
     up search: BatchLookup, unless givenUp: Latch? = nil, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     let layout = log.layout
-    let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
-    let buffers = thread.buffers(forOld: true)
-    // The first batch may be larger than what was asked for.
-    let room = buffers.take(bytesMax...(bytesMax < Self.smallLookupBytes ? 4 * Self.smallLookupBytes : .max))
-    look { (files) throws(LogFailure) in
-      if givenUp?.isSet == true { throw .closed }
-      return try LookedUp(search, in: files, readingInto: room)
-    } completion: { [weak self] result in
-      if let room { buffers.shrink(room, to: (try? result.get())?.read?.batches.slice?.count ?? 0) }
+    perform(search, unless: givenUp) { [weak self] result in
       switch (result, self) {
       case (.success(let found), let self?):
         if found.isIndexWrong { self.repairIndexes(of: search.segment.id) }
@@ -279,6 +271,27 @@ extension PartitionLog {
         self.lookAgain(search, completion: completion)
       default: completion(result.map(\.read))
       }
+    }
+  }
+
+  private func perform(
+    _ search: BatchLookup, unless givenUp: Latch?, completion: @escaping (Result<LookedUp, LogFailure>) -> Void
+  ) {
+    threads.gathering.value.lookUps.add(if: { givenUp?.isSet != true }) { [self] done in
+      let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
+      let buffers = thread.buffers(forOld: true)
+      // The first batch may be larger than what was asked for.
+      let room = buffers.take(bytesMax...(bytesMax < Self.smallLookupBytes ? 4 * Self.smallLookupBytes : .max))
+      look { [isClosing] (files) throws(LogFailure) in
+        if isClosing || givenUp?.isSet == true { throw .closed }
+        return try LookedUp(search, in: files, readingInto: room)
+      } completion: { result in
+        if let room { buffers.shrink(room, to: (try? result.get())?.read?.batches.slice?.count ?? 0) }
+        completion(result)
+        done()
+      }
+    } otherwise: {
+      completion(.failure(.closed))
     }
   }
 
