@@ -32,7 +32,7 @@ struct HeldCallTests {
         guard attempts.withLock({ $0 }) == 1 else { return }
         // During the pause before the next attempt.
         loop.execute { loop.schedule(after: .milliseconds(10)) { usleep(600_000) } }
-        throw Refusal(.leaderNotAvailable, "not yet")
+        throw Status(.unavailable, "the leader is gone")
       }
       let outcome: Void? = await withTaskExecutorPreference(loop) {
         try? await routing.route(context, responsible: { .here }, local: attempt) { _, _ in throw CancellationError() }

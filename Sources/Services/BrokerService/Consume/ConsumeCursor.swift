@@ -20,7 +20,6 @@ protocol CursorOwner: AnyObject {
 
 /// Reads one partition, keeps its position, and follows the leader. Belongs to the call's loop.
 final class ConsumeCursor {
-  private static let retryAfter = Duration.milliseconds(50)
   /// The extra delay for each other retrying cursor, so that retries cannot take all of the loop's time.
   private static let retrySpacing = Duration.microseconds(20)
   /// How long to wait after a relayed read has failed for lack of memory.
@@ -255,7 +254,7 @@ final class ConsumeCursor {
     }
     isWaiting = false
     if isReading { owner?.took(.waiting, self) }
-    openAgain(after: lacksMemory ? Self.memoryPause : Self.retryAfter)
+    openAgain(after: lacksMemory ? Self.memoryPause : CallRouting.pause(afterFailingFor: context.loop.now - since))
   }
 
   private func openAgain(after pause: Duration) {

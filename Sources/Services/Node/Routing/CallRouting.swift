@@ -28,7 +28,8 @@ public struct CallRouting: Sendable {
   public static let nodeKey = "newswire-node"
   /// How long a call without a deadline is held.
   private static let holdMax = Duration.seconds(30)
-  private static let retryAfter = Duration.milliseconds(50)
+  /// The pauses between attempts.
+  private static let pauses = Duration.milliseconds(4)...Duration.milliseconds(50)
   /// How long a node that is no longer responsible may take to answer. One that works does so immediately; one that was
   /// paused or cut off would hold its callers until the connection is given up.
   public static let formerNodeMax = Duration.seconds(1)
@@ -70,6 +71,7 @@ public struct CallRouting: Sendable {
     let began = monotonicNow()
     let deadline = min(context.deadline ?? Instant(.max), until, began + Self.holdMax)
     var failure = failure
+    var firstFailure: (time: Instant, isHandover: Bool)?
     while true {
       let problem: any Error
       do {
@@ -97,15 +99,26 @@ public struct CallRouting: Sendable {
       } catch {
         problem = error
       }
-      let next = monotonicNow() + Self.retryAfter
+      let now = monotonicNow()
+      let first = firstFailure ?? (now, Refusal(within: problem) != nil && Self.isResolvedByFailover(problem))
+      firstFailure = first
+      // Haste does not help with a node that is gone or busy, and takes time from the one that takes over.
+      let pause = first.isHandover ? Self.pause(afterFailingFor: now - first.time) : Self.pauses.upperBound
+      let next = now + pause
       guard mayForward, mayRetry(problem), !Task.isCancelled, next < deadline,
         next - began < Self.metadataLagMax || !Self.isDueToStaleMetadata(problem)
       else { throw problem }
       if view.isOver { throw Refusal(.shuttingDown, "this node is stopping") }
-      try await Task.sleep(for: Self.retryAfter)
+      try await Task.sleep(for: pause)
       // After a stall, the caller may have given up and sent its next write.
       guard monotonicNow() < deadline else { throw problem }
     }
+  }
+
+  /// How long to wait before looking for the responsible node again. It doubles, as a planned change of leader takes
+  /// milliseconds and an election far longer.
+  public static func pause(afterFailingFor time: Duration) -> Duration {
+    min(max(time, pauses.lowerBound), pauses.upperBound)
   }
 
   /// How a call ends that has been given up, because another node has become responsible.
