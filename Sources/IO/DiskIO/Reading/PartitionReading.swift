@@ -267,8 +267,8 @@ extension PartitionLog {
         if found.isIndexWrong { self.repairIndexes(of: search.segment.id) }
         completion(.success(found.read.map { self.noted($0, from: found.file, isCold: found.isCold) }))
       // The segment may have been removed in the meantime, or replaced by a compacted one.
-      case (.failure, let self?) where layout != self.log.layout && !self.isClosing:
-        self.lookAgain(search, completion: completion)
+      case (.failure, let self?) where layout != self.log.layout && !self.isClosing && givenUp?.isSet != true:
+        self.lookAgain(search, unless: givenUp, completion: completion)
       default: completion(result.map(\.read))
       }
     }
@@ -277,7 +277,7 @@ extension PartitionLog {
   private func perform(
     _ search: BatchLookup, unless givenUp: Latch?, completion: @escaping (Result<LookedUp, LogFailure>) -> Void
   ) {
-    threads.gathering.value.lookUps.add(if: { givenUp?.isSet != true }) { [self] done in
+    threads.gathering.value.reads.add(if: { givenUp?.isSet != true }) { [self] done in
       let bytesMax = search.range?.count ?? min(search.bytesMax, search.segment.end.position)
       let buffers = thread.buffers(forOld: true)
       // The first batch may be larger than what was asked for.
@@ -296,7 +296,7 @@ extension PartitionLog {
   }
 
   private func lookAgain(
-    _ search: BatchLookup, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
+    _ search: BatchLookup, unless givenUp: Latch?, completion: @escaping (Result<LogRead?, LogFailure>) -> Void
   ) {
     do throws(LogFailure) {
       switch try read(from: search.offset, bytesMax: search.bytesMax, below: search.limit, by: .passing, check: .lookUp)
@@ -304,7 +304,7 @@ extension PartitionLog {
       case .nothing: completion(.success(nil))
       case .outOfRange: completion(.failure(.deleted(search.offset)))
       case .read(let read): completion(.success(read))
-      case .lookUp(let search): look(up: search, completion: completion)
+      case .lookUp(let search): look(up: search, unless: givenUp, completion: completion)
       }
     } catch { completion(.failure(error)) }
   }

@@ -41,8 +41,8 @@ final class FolderThreads: Sendable {
     var coldReads = ColdReads()
     /// Searches by time go to the reading thread one at a time: one call can ask for thousands, and reads must not wait.
     let searches = Turns(atOnce: 1)
-    /// Enough to keep that thread busy. The others wait here, where those that are given up can be dropped.
-    let lookUps = Turns(atOnce: 256)
+    /// As many reads as keep that thread busy. The others wait here, where those that are given up can be dropped.
+    let reads = Turns(atOnce: 256)
     /// The segments whose indexes are being rebuilt.
     var rebuilding: Set<FileCache.Key> = []
 
