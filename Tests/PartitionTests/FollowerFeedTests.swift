@@ -150,6 +150,21 @@ struct FollowerFeedTests {
     #expect(try readCount(afterPuttingOff: true) == readCount(afterPuttingOff: false))
   }
 
+  @Test("a read whose partition is dropped costs no quota")
+  func quotaOfDropped() {
+    func readCount(afterDropping count: Int) -> Int {
+      var bench = FeedBench(quota: 100)
+      for _ in 0..<count {
+        bench.agree(b, end: 10, catchingUp: true)
+        #expect(bench.turn().readPlaces == [1])
+        bench.handle(.dropped(b))
+      }
+      bench.agree(a, end: 1000, catchingUp: true)
+      return bench.run(ends: [a: 1000]).reads.count
+    }
+    #expect(readCount(afterDropping: 3) == readCount(afterDropping: 0))
+  }
+
   @Test("news that a read would have carried goes out alone if that is put off")
   func newsOfPutOff() throws {
     var bench = FeedBench()

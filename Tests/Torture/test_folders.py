@@ -1,6 +1,9 @@
 """A replica that is not where it should be must never be taken for an empty one."""
 
+import errno
 import shutil
+import statistics
+import time
 
 import pytest
 
@@ -140,3 +143,34 @@ def test_a_follower_goes_on_copying_to_its_other_folder_when_one_fails(scratch, 
             writer.write(followed, seconds=40, size=900_000)
         cluster.words("partitions", "reassign", f"late:{late}=1,2")
         until("a copy on broker 2", lambda: 2 in cluster.partitions("late")[late].in_sync_replicas, 30)
+
+
+@pytest.mark.timed
+def test_a_follower_with_a_full_folder_does_not_hold_up_the_partitions_in_its_other_one(scratch):
+    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"})
+    cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
+    with cluster:
+        assert cluster.create_topic(TOPIC, 48, 3) is None
+        cluster.wait_in_sync()
+        led = {p.partition for p in cluster.partitions(TOPIC) if p.leader_id == 1}
+        writer = Writer(cluster)
+        for partition in led:
+            writer.write(partition)
+        written = [file.parent for file in cluster.folder("broker-2").glob("a/*/*.log") if bytes(200) in file.read_bytes()]
+        full = {int(log.name.rpartition("-")[2]) for log in written}
+        assert len(full) > 3 and led - full
+        # It would take the replicas out of their in-sync sets at once.
+        cluster.terminate("coordinator-1")
+        until("its end", lambda: cluster.has_ended("coordinator-1"))
+        cluster.ailing.fail(f"write error={errno.ENOSPC}")
+        times = []
+        # Far more than a leader has in flight to one broker.
+        for _ in range(10):
+            for partition in sorted(full)[:4]:
+                request = broker.ProduceRequest(topic=TOPIC, partition=partition, acks=broker.ACKS_LEADER, records=[{"value": bytes(900_000)}])
+                cluster.broker("broker-1").Produce(request, timeout=10)
+            began = time.monotonic()
+            writer.write(min(led - full))
+            times.append(time.monotonic() - began)
+        # Held up, most would wait for the second after which the full ones ask again.
+        assert statistics.median(times) < 0.4, times

@@ -102,10 +102,12 @@ public struct FollowerFeed: Sendable {
     _ event: FeedEvent, at now: Instant, quota: inout ByteQuota, into effects: inout [FeedEffect]
   ) {
     switch event {
-    case .agreed(let place, let position, let credit, let told): agreed(place, position, credit, told, now)
+    case .agreed(let place, let position, let credit, let told):
+      drop(place, &quota)
+      agreed(place, position, credit, told, now)
     case .creditGiven(let place, let bytes): creditGiven(place, bytes)
     case .grown(let place, let news): grown(place, news)
-    case .dropped(let place): drop(place)
+    case .dropped(let place): drop(place, &quota)
     case .sent(let read, let bytes, let nextOffset): sent(read, bytes, nextOffset, now, &quota)
     case .stalled(let read, let folder):
       stalls[folder, default: Stall()].reads.insert(read)
@@ -124,7 +126,6 @@ public struct FollowerFeed: Sendable {
   private mutating func agreed(
     _ place: TopicPartition, _ position: Offset, _ credit: Int, _ told: FeedNews, _ now: Instant
   ) {
-    drop(place)
     lastTurn += 1
     store(Entry(turn: lastTurn, position: position, credit: credit, news: told, told: told, sentAt: now), for: place)
   }
@@ -150,8 +151,9 @@ public struct FollowerFeed: Sendable {
     store(entry, for: place)
   }
 
-  private mutating func drop(_ place: TopicPartition) {
+  private mutating func drop(_ place: TopicPartition, _ quota: inout ByteQuota) {
     guard var entry = entries.removeValue(forKey: place) else { return }
+    if entry.news.isCatchingUp { quota.giveBack(entry.reading ?? 0) }
     count(-entry.inFlight, in: &entry)
   }
 

@@ -465,6 +465,8 @@ final class LocalPartition {
     if let failure {
       guard log.state.isUsable else { return fail(report(failure)) }
       handle(.appendsDiscarded(report(failure), log.ends))
+      // Until it asks again, what the leader has in flight for it would hold up the replicas on other disks.
+      if case .follower = state.role { lane.replication.forget(place) }
     } else {
       handle(.logAdvanced(log.ends))
     }
