@@ -3,7 +3,7 @@ import Model
 extension ActiveShard {
   /// An offset's metadata may change freely within this size, even if groups may not grow.
   private static let smallMetadataBytes = 64
-  /// Then, this much may still wait in lists of offsets.
+  /// While they may not, this much can still wait for the log in answers to `FetchOffsets`.
   private static let waitingListsBytes = 1 << 20
 
   /// Commits offsets. Each succeeds or fails separately.
