@@ -12,6 +12,7 @@ import grpc
 from google.protobuf.message_factory import GetMessageClass
 
 from Harness.cluster import until
+from Harness.stubs import groups
 from Torture.callers import SECONDS, run_threads
 from Torture.chores import live_once, move_a_partition
 from Torture.load import PARTITIONS, TOPIC, Torture
@@ -50,6 +51,9 @@ def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
     chance = random.Random(seed)
     with BreakingMachines(scratch, seed) as machines:
         assert machines.create_topic(TOPIC, PARTITIONS, 3) is None
+        # Behind the load, the relays can take half a minute for the calls with which the shards of groups are loaded.
+        list_groups = machines.groups().ListGroups
+        until("loaded shards", lambda: not list_groups.future(groups.ListGroupsRequest(), timeout=10).exception(), 60)
         torture = Torture(machines, seed)
         try:
             torture.start()
