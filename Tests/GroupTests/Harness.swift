@@ -163,6 +163,22 @@ struct Client {
   }
 }
 
+/// Commits (partition, offset) pairs of "orders" for the group "g", and returns why each was refused.
+func commit(
+  _ harness: inout Harness, _ client: Client?, _ offsets: [(Int, Int64)], metadata: String = "", number: Int64 = 0
+) throws -> [ErrorReason?] {
+  let commits = offsets.map {
+    CommitOffsets.Commit(
+      place: place(Harness.orders, $0.0), offset: Offset($0.1), leaderEpoch: LeaderEpoch(3), metadata: metadata)
+  }
+  let request = CommitOffsets(
+    group: try GroupID("g"), member: try client?.committer, offsets: commits, number: number)
+  guard case .offsetsCommitted(let refusals) = try harness.ask(.commitOffsets(request)) else {
+    throw UnexpectedReply()
+  }
+  return refusals.map { $0?.reason }
+}
+
 struct UnexpectedReply: Error {}
 
 func place(_ topic: GroupTopic, _ partition: Int) -> TopicPartition {

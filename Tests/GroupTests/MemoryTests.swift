@@ -8,14 +8,7 @@ struct MemoryTests {
     _ harness: inout Harness, by client: Client? = nil, _ partitions: [Int], metadataBytes: Int = 0
   ) throws -> [ErrorReason?] {
     let metadata = String(repeating: "x", count: metadataBytes)
-    let commits = partitions.map {
-      CommitOffsets.Commit(place: place(Harness.orders, $0), offset: Offset(5), metadata: metadata)
-    }
-    let request = CommitOffsets(group: try GroupID("g"), member: try client?.committer, offsets: commits)
-    guard case .offsetsCommitted(let refusals) = try harness.ask(.commitOffsets(request)) else {
-      throw UnexpectedReply()
-    }
-    return refusals.map { $0?.reason }
+    return try GroupTests.commit(&harness, client, partitions.map { ($0, 5) }, metadata: metadata)
   }
 
   @Test("members, partitions and offsets add to a shard's weight, and take it with them")

@@ -6,21 +6,6 @@ import Testing
 struct OffsetTests {
   private let orders = Harness.orders
 
-  private func commit(
-    _ harness: inout Harness, _ client: Client?, _ offsets: [(Int, Int64)], metadata: String = "", number: Int64 = 0
-  ) throws -> [ErrorReason?] {
-    let commits = offsets.map {
-      CommitOffsets.Commit(
-        place: place(orders, $0.0), offset: Offset($0.1), leaderEpoch: LeaderEpoch(3), metadata: metadata)
-    }
-    let request = CommitOffsets(
-      group: try GroupID("g"), member: try client?.committer, offsets: commits, number: number)
-    guard case .offsetsCommitted(let refusals) = try harness.ask(.commitOffsets(request)) else {
-      throw UnexpectedReply()
-    }
-    return refusals.map { $0?.reason }
-  }
-
   private func fetch(_ harness: inout Harness, _ partitions: [Int]?) throws -> [Int64?] {
     let request = FetchOffsets(group: try GroupID("g"), places: partitions?.map { place(orders, $0) })
     guard case .offsets(let fetched) = try harness.ask(.fetchOffsets(request)) else { throw UnexpectedReply() }

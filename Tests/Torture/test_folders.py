@@ -96,6 +96,12 @@ def test_a_replica_that_cannot_be_deleted_leaves_its_disk_in_use(stopped):
     assert "disk folder failed" not in cluster.log(LAST).read_text()
 
 
+def written_to_ailing_folder(cluster):
+    """The partitions that have a `Writer`'s record in the first folder of broker 2."""
+    logs = [file.parent for file in cluster.folder("broker-2").glob("a/*/*.log") if bytes(200) in file.read_bytes()]
+    return {int(log.name.rpartition("-")[2]) for log in logs}
+
+
 def test_a_leader_goes_on_sending_from_its_other_folder_when_one_hangs(scratch):
     cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"})
     cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
@@ -105,8 +111,7 @@ def test_a_leader_goes_on_sending_from_its_other_folder_when_one_hangs(scratch):
         writer = Writer(cluster)
         for partition in led:
             writer.write(partition)
-        written = [file.parent for file in cluster.folder("broker-2").glob("a/*/*.log") if bytes(200) in file.read_bytes()]
-        hanging = {int(log.name.rpartition("-")[2]) for log in written}
+        hanging = written_to_ailing_folder(cluster)
 
         def copied():
             return {p.partition for p in cluster.partitions(TOPIC) if 1 in p.in_sync_replicas} & led
@@ -156,8 +161,7 @@ def test_a_follower_with_a_full_folder_does_not_hold_up_the_partitions_in_its_ot
         writer = Writer(cluster)
         for partition in led:
             writer.write(partition)
-        written = [file.parent for file in cluster.folder("broker-2").glob("a/*/*.log") if bytes(200) in file.read_bytes()]
-        full = {int(log.name.rpartition("-")[2]) for log in written}
+        full = written_to_ailing_folder(cluster)
         assert len(full) > 3 and led - full
         # It would take the replicas out of their in-sync sets at once.
         cluster.terminate("coordinator-1")
