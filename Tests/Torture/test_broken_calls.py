@@ -4,8 +4,9 @@ Cutting a cable ends all calls at once, and seldom between two particular messag
 """
 
 import collections
-import itertools
 import random
+import subprocess
+import threading
 import time
 
 import grpc
@@ -46,14 +47,17 @@ class BreakingMachines(RelayedMachines):
         is_late = kind.name.endswith("Request") and kind.name not in self.never_late and self.chance.random() < 0.5
         raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off", late=(data, seconds) if is_late else None)
 
+    def wait_for_shards(self):
+        """Behind a load, the relays can take half a minute for the calls with which the shards of groups are loaded."""
+        list_groups = self.groups().ListGroups
+        until("loaded shards", lambda: not list_groups.future(groups.ListGroupsRequest(), timeout=10).exception(), 60)
+
 
 def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
     chance = random.Random(seed)
     with BreakingMachines(scratch, seed) as machines:
         assert machines.create_topic(TOPIC, PARTITIONS, 3) is None
-        # Behind the load, the relays can take half a minute for the calls with which the shards of groups are loaded.
-        list_groups = machines.groups().ListGroups
-        until("loaded shards", lambda: not list_groups.future(groups.ListGroupsRequest(), timeout=10).exception(), 60)
+        machines.wait_for_shards()
         torture = Torture(machines, seed)
         try:
             torture.start()
@@ -77,30 +81,32 @@ def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
 
 
 class ShortReplication(RelayedMachines):
-    """Ends each call for replication at the first message for which `is_last` holds, and notes when calls begin."""
+    """Ends each call for replication at the first message for which `is_last` holds, and notes the pauses."""
 
     def __init__(self, folder, is_last):
         super().__init__(folder, environment={"NEWSWIRE_LOOPS": "1"})
         self.is_last = is_last
         # By leader and follower.
-        self.beginnings = collections.defaultdict(list)
+        self.broken_at, self.pauses = {}, collections.defaultdict(list)
 
     def passed_on(self, messages, kind, sender, receiver):
         if kind.name != "ReplicateResponse":
             yield from messages
             return
-        self.beginnings[sender, receiver].append(time.monotonic())
+        if broken_at := self.broken_at.pop((sender, receiver), None):
+            self.pauses[sender, receiver].append(time.monotonic() - broken_at)
         for data in messages:
             yield data
             if self.is_last(GetMessageClass(kind).FromString(data)):
+                self.broken_at[sender, receiver] = time.monotonic()
                 raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off")
 
     def shortest_late_pause(self, meanwhile):
         """In seconds, once there have been enough calls for the backoff to have reached its maximum."""
         assert self.create_topic(TOPIC, 1, 2) is None
-        beginnings = self.beginnings[tuple(f"broker-{each}" for each in self.partitions(TOPIC)[0].replicas)]
-        until("ten calls", lambda: meanwhile() and len(beginnings) >= 10, 60)
-        return min(later - earlier for earlier, later in itertools.pairwise(beginnings[6:]))
+        pauses = self.pauses[tuple(f"broker-{each}" for each in self.partitions(TOPIC)[0].replicas)]
+        until("ten calls", lambda: meanwhile() and len(pauses) >= 9, 60)
+        return min(pauses[6:])
 
 
 def test_a_follower_calls_again_at_once_if_its_broken_call_has_brought_batches(scratch):
@@ -113,6 +119,47 @@ def test_a_follower_backs_off_from_calls_that_bring_nothing(scratch):
         assert machines.shortest_late_pause(lambda: True) > 0.9
 
 
+class OvertakenJoin(RelayedMachines):
+    """Loses the answer to a member's join, and holds up its repetition until the member has left."""
+
+    def __init__(self, folder):
+        super().__init__(folder)
+        self.has_lost_answer = False
+        self.is_repeated, self.has_left, self.has_returned = (threading.Event() for _ in range(3))
+
+    def passed_on(self, messages, kind, sender, receiver):
+        for data in messages:
+            if kind.full_name.startswith("newswire.v1.Heartbeat"):
+                self.hold_up(GetMessageClass(kind).FromString(data))
+            yield data
+
+    def hold_up(self, message):
+        if isinstance(message, groups.HeartbeatRequest):
+            if message.member_epoch == 0 and self.has_lost_answer:
+                self.is_repeated.set()
+                self.has_left.wait(30)
+        elif message.member_epoch < 0:
+            self.has_left.set()
+            # Or the member's exit would cancel the join.
+            self.has_returned.wait(30)
+        elif self.has_lost_answer:
+            self.has_returned.set()
+        else:
+            self.has_lost_answer = True
+            raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off")
+
+
+def test_a_member_that_leaves_is_not_brought_back_by_its_repeated_join(scratch):
+    with OvertakenJoin(scratch) as machines:
+        assert machines.create_topic(TOPIC, 1, 3) is None
+        command, environment = machines.command("consume", TOPIC, "--group", "g")
+        with subprocess.Popen(command, env=environment) as member:
+            machines.is_repeated.wait(60)
+            member.terminate()
+        assert machines.has_returned.wait(30)
+        assert machines.run("groups", "delete", "g").stderr == ""
+
+
 def test_commands_succeed_although_their_calls_break(scratch, seed):
     def live(is_over, seed):
         chance = random.Random(seed)
@@ -120,6 +167,7 @@ def test_commands_succeed_although_their_calls_break(scratch, seed):
             live_once(machines, f"life-{chance.randrange(10**9)}")
 
     with BreakingMachines(scratch, seed) as machines:
+        machines.wait_for_shards()
         # Commands do not retry for ever.
         machines.stormy_seconds = 1
         # A late join costs a member its partitions, which is a known limit.

@@ -96,8 +96,8 @@ struct GroupMember {
     switch state {
     case .gone, .dropping: return []
     case .leaving:
-      state = .gone
-      return []
+      // A repeated join that arrives after this brings the member back.
+      return continueLeaving(if: mayBeOvertaken, after: lateJoin == nil ? .zero : Self.answerPauseMin, now: now)
     case .joining, .member: break
     }
     let isNews = state == .joining || answer.epoch != epoch || answer.assignment != assignment
@@ -124,12 +124,8 @@ struct GroupMember {
     failures += 1
     let delay = pause.delay(attempt: failures, using: &generator)
     if state == .leaving {
-      // Until the group has been told, nobody else gets the partitions. If it cannot be, the member's session expires.
-      let isInTime = now + delay - leftAt < Self.farewellMax
       let isEarly = mayBeOvertaken && error.reason == .unknownMemberID
-      if isInTime, isEarly || error.isWorthRetrying { return [heartbeat(now: now, after: delay)] }
-      state = .gone
-      return []
+      return continueLeaving(if: isEarly || error.isWorthRetrying, after: delay, now: now)
     }
     switch error.reason {
     case .unknownMemberID, .fencedMemberEpoch:
@@ -197,6 +193,13 @@ struct GroupMember {
     epoch = nil
     lastContact = nil
     return owned.isEmpty ? giveUpAll() + dropped(now: now) : giveUpAll()
+  }
+
+  /// Until the group has been told, nobody else gets the partitions. If it cannot be, the member's session expires.
+  private mutating func continueLeaving(if isNeeded: Bool, after delay: Duration, now: Instant) -> [Effect] {
+    if isNeeded, now + delay - leftAt < Self.farewellMax { return [heartbeat(now: now, after: delay)] }
+    state = .gone
+    return []
   }
 
   private mutating func giveUpAll() -> [Effect] {

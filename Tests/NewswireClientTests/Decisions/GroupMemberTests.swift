@@ -176,6 +176,20 @@ struct GroupMemberTests {
     #expect(member.isGone)
   }
 
+  @Test("it says so once more if it may have overtaken a repeated join")
+  func leavesWhileJoiningAgain() {
+    var random = FixedRandom()
+    var member = GroupMember(topics: ["t"], isStatic: false)
+    _ = member.start(now: .ms(0))
+    #expect(sent(member.failed(1, error(.unavailable), now: .ms(1), using: &random))?.epoch == 0)
+    #expect(sent(member.leave(now: .ms(1000)))?.epoch == -1)
+    #expect(sent(member.answered(3, answer(-1), now: .ms(1001)))?.epoch == -1)
+    #expect(member.answered(2, answer(1, p[0]), now: .ms(1100)) == [])
+    #expect(sent(member.answered(4, answer(-1), now: .ms(1202)))?.epoch == -1)
+    #expect(member.failed(5, error(.unknownMemberID), now: .ms(1403), using: &random) == [])
+    #expect(member.isGone)
+  }
+
   @Test("it says that it leaves until it is heard, for a few seconds")
   func keepsLeaving() {
     var random = FixedRandom()
