@@ -25,6 +25,24 @@ struct ScrubScheduleTests {
 
   private func after(_ seconds: Int64) -> Instant { Instant(seconds * 1_000_000_000) }
 
+  @Test("a pass that is put off goes on in a later round, once its replica is ready")
+  func putOff() {
+    let all = places.reduce(into: PartitionMap()) { $0[$1] = $1 }
+    var schedule = ScrubSchedule(interval: .seconds(100))
+    #expect(schedule.next(among: all, at: after(0)) == places[0])
+    schedule.reached(place(7, 70), reading: 70, of: 700)
+    schedule.putOff()
+    #expect(schedule.next(among: all, at: after(1)) { $0 == places[2] } == places[2])
+    #expect(schedule.firstOffset == .zero)
+    schedule.passed(at: after(1))
+    #expect(schedule.next(among: all, at: after(2)) { $0 == places[2] } == nil)
+    #expect(schedule.next(among: all, at: after(3)) == places[0])
+    #expect(schedule.firstOffset == Offset(7))
+    schedule.passed(at: after(3))
+    #expect(schedule.next(among: all, at: after(103)) { $0 == places[0] } == places[0])
+    #expect(schedule.firstOffset == .zero)
+  }
+
   @Test("every replica in turn, each as a whole, and again only when it is due")
   func turns() {
     var schedule = ScrubSchedule(interval: .seconds(100))

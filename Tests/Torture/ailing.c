@@ -51,8 +51,8 @@ static int is_chosen(int fd, const char *words) {
   return random_below(number(words, "one-in=", 1)) == 0;
 }
 
-/// The file is named by `path`, or else by `fd`.
-static int fails(const char *call, int fd, const char *path) {
+/// The file is named by `path`, or else by `fd`. `flags` are those of `preadv2`.
+static int fails_with_flags(const char *call, int fd, const char *path, int flags) {
   const char *control = getenv("AILING_CONTROL");
   char words[256];
   if (control == NULL) return 0;
@@ -66,6 +66,11 @@ static int fails(const char *call, int fd, const char *path) {
   words[count] = 0;
   if (strstr(words, call) == NULL || !is_below_root(fd, path) || !is_chosen(fd, words)) return 0;
   if (strstr(words, "hang") != NULL) {
+    // Event loops make such reads, which never wait for a disk.
+    if (flags & RWF_NOWAIT) {
+      errno = EAGAIN;
+      return 1;
+    }
     while (syscall(SYS_faccessat, AT_FDCWD, control, F_OK) == 0) usleep(20000);
     return 0;
   }
@@ -78,6 +83,8 @@ static int fails(const char *call, int fd, const char *path) {
   return 1;
 }
 
+static int fails(const char *call, int fd, const char *path) { return fails_with_flags(call, fd, path, 0); }
+
 #define REAL(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
 #define ON_FILE(call, name, ...) return fails(call, fd, NULL) ? -1 : REAL(name)(fd, ##__VA_ARGS__)
 #define ON_PATH(call, name, ...) return fails(call, -1, path) ? -1 : REAL(name)(path, ##__VA_ARGS__)
@@ -87,7 +94,7 @@ ssize_t pwrite(int fd, const void *bytes, size_t count, off_t at) { ON_FILE("wri
 ssize_t pread(int fd, void *bytes, size_t count, off_t at) { ON_FILE("read", pread, bytes, count, at); }
 // A disk that cannot be read has nothing in the page cache either.
 ssize_t preadv2(int fd, const struct iovec *parts, int count, off_t at, int flags) {
-  ON_FILE("read", preadv2, parts, count, at, flags);
+  return fails_with_flags("read", fd, NULL, flags) ? -1 : REAL(preadv2)(fd, parts, count, at, flags);
 }
 int fdatasync(int fd) { ON_FILE("sync", fdatasync); }
 int syncfs(int fd) { ON_FILE("sync", syncfs); }

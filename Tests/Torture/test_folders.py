@@ -1,6 +1,7 @@
 """A replica that is not where it should be must never be taken for an empty one."""
 
 import errno
+import functools
 import shutil
 import statistics
 import time
@@ -124,6 +125,32 @@ def test_a_leader_goes_on_sending_from_its_other_folder_when_one_hangs(scratch):
         until("copies from the other folder", lambda: copied() == led - hanging, 30)
         cluster.ailing.work()
         until("the rest", lambda: copied() == led, 30)
+
+
+def test_the_scrub_goes_on_with_the_other_folder_while_one_hangs(scratch):
+    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1", "NEWSWIRE_SCRUB_INTERVAL": "1s"})
+    cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
+    with cluster:
+        assert cluster.create_topic(TOPIC, 24, 1) is None
+        led = {p.partition for p in cluster.partitions(TOPIC) if p.leader_id == 2}
+        writer = Writer(cluster)
+        for partition in led:
+            writer.write(partition)
+        hanging = written_to_ailing_folder(cluster)
+        assert hanging and led - hanging
+
+        def wait_for_a_pass(partitions):
+            request = broker.DescribeLogsRequest(topics=[{"topic": TOPIC, "partitions": partitions}])
+            describe = functools.partial(cluster.broker("broker-2").DescribeLogs, request, timeout=30, wait_for_ready=True)
+            since = time.time() * 1000
+            until("a pass", lambda: min(log.scrub.ended_ms for log in describe().logs) > since, 60)
+
+        cluster.ailing.fail("read hang")
+        # A round that has begun may end without meeting the disk.
+        for _ in range(3):
+            wait_for_a_pass(led - hanging)
+        cluster.ailing.work()
+        wait_for_a_pass(led)
 
 
 @pytest.mark.parametrize("calls", ["write sync", "write sync hang"])

@@ -12,6 +12,8 @@ struct ScrubSchedule {
   private var recalled: ScrubBookmark?
   /// When the last pass over each replica ended.
   private var passes = PartitionMap<Instant>()
+  /// Where the passes that were put off continue.
+  private var unfinished = PartitionMap<Offset>()
   /// The replicas due for a pass, the next one last. Sorted once per round instead of for each of thousands.
   private var waiting: [TopicPartition] = []
   /// The replica being scrubbed, how far the pass has got, and how much it may still read (nil before its first read).
@@ -21,7 +23,10 @@ struct ScrubSchedule {
   var hasReadEnough: Bool { (current?.bytesLeft ?? 0) < 0 }
 
   /// The offset at which the current pass begins.
-  var firstOffset: Offset { recalled.flatMap { $0.place == current?.place ? $0.offset : nil } ?? .zero }
+  var firstOffset: Offset {
+    guard let place = current?.place else { return .zero }
+    return unfinished[place] ?? recalled.flatMap { $0.place == place ? $0.offset : nil } ?? .zero
+  }
 
   /// Where a later process should continue; nil between two rounds.
   var bookmark: ScrubBookmark? {
@@ -35,22 +40,32 @@ struct ScrubSchedule {
   /// Has the first round begin at `bookmark`, or at the replica after it if that one is gone.
   mutating func resume(at bookmark: ScrubBookmark?) { recalled = bookmark }
 
-  /// Returns the replica being scrubbed, or starts with the one that has waited longest.
-  mutating func next(among replicas: PartitionMap<some Any>, at now: Instant) -> TopicPartition? {
+  /// Returns the replica being scrubbed, or starts with the one that has waited longest. Those that are not ready stay
+  /// due for the next round.
+  mutating func next<Replica>(
+    among replicas: PartitionMap<Replica>, at now: Instant, isReady: (Replica) -> Bool = { _ in true }
+  ) -> TopicPartition? {
     if let current { return current.place }
-    dropGone(replicas)
-    if waiting.isEmpty { putInOrder(replicas, now) }
-    guard let chosen = waiting.popLast() else { return nil }
+    var chosen = takeWaiting { replicas[$0].map(isReady) == true }
+    if chosen == nil {
+      putInOrder(replicas, now)
+      chosen = takeWaiting { replicas[$0].map(isReady) == true }
+    }
+    guard let chosen else { return nil }
     current = (chosen, nil, nil)
     return chosen
   }
 
-  private mutating func dropGone(_ replicas: PartitionMap<some Any>) {
-    while let next = waiting.last, replicas[next] == nil { waiting.removeLast() }
+  private mutating func takeWaiting(where isReady: (TopicPartition) -> Bool) -> TopicPartition? {
+    while let place = waiting.popLast() {
+      if isReady(place) { return place }
+    }
+    return nil
   }
 
   private mutating func putInOrder(_ replicas: PartitionMap<some Any>, _ now: Instant) {
     passes = replicas.keys.reduce(into: PartitionMap()) { kept, place in kept[place] = passes[place] }
+    unfinished.removeAll { replicas[$0.key] == nil }
     waiting = replicas.keys.filter { place in passes[place].map { now - $0 >= interval } ?? true }
     waiting.sort { first, second in
       switch (passes[first], passes[second]) {
@@ -73,10 +88,18 @@ struct ScrubSchedule {
   /// Makes a replica due for the next round, whenever its last pass was.
   mutating func repeatPass(of place: TopicPartition) { passes[place] = nil }
 
+  /// Leaves the rest of the current pass for the next round.
+  mutating func putOff() {
+    guard current != nil, let bookmark else { return }
+    unfinished[bookmark.place] = bookmark.offset
+    (current, recalled) = (nil, nil)
+  }
+
   /// Ends the current pass, because the replica has been read completely or cannot be read any further.
   mutating func passed(at now: Instant) {
     guard let current else { return }
     passes[current.place] = now
+    unfinished[current.place] = nil
     (self.current, recalled) = (nil, nil)
   }
 }

@@ -36,6 +36,8 @@ final class Scrubber {
   private var schedule: ScrubSchedule
   /// A part found to be damaged, until a second read confirms it.
   private var suspect: SegmentCheck?
+  /// The disk folders that have yet to answer a read which was given up.
+  private var silentFolders: Set<UUID128> = []
   private var isStopped = false
   /// The broker's total of written bytes when the last part was read.
   private var writtenBytes = 0
@@ -49,6 +51,8 @@ final class Scrubber {
   private static let outOfTurnMax = 1000
   /// The factor by which scrubbing slows down while the broker is being written to.
   private static let patience = 8
+  /// How long a disk may keep the replicas on other disks waiting.
+  private static let readTimeout = Duration.seconds(10)
   /// The pause between two replicas: longer if there are thousands, which should not keep an idle broker busy.
   private var replicaPause: Duration {
     let count = max(lane.partitions.count, 1)
@@ -84,9 +88,8 @@ final class Scrubber {
   private func readPiece() {
     guard !isStopped else { return }
     for _ in 0..<Self.passedMax {
-      guard let place = schedule.next(among: lane.partitions, at: lane.loop.now) else {
-        return goOn(after: settings.idlePause)
-      }
+      let place = schedule.next(among: lane.partitions, at: lane.loop.now) { !silentFolders.contains($0.folder) }
+      guard let place else { return goOn(after: settings.idlePause) }
       if let partition = lane.replica(of: place), partition.problem == nil, partition.log.state.isUsable,
         !schedule.hasReadEnough,
         let check = partition.log.check(
@@ -101,11 +104,29 @@ final class Scrubber {
     goOn(after: .milliseconds(1))
   }
 
+  /// Goes on with other disks if a read from `folder` takes too long.
+  private func startTimeout(for folder: UUID128) -> LoopTimer {
+    lane.loop.schedule(after: Self.readTimeout) { [weak self] in
+      guard let self else { return }
+      silentFolders.insert(folder)
+      suspect = nil
+      schedule.putOff()
+      readPiece()
+    }
+  }
+
+  /// Notes the end of a read. Returns false if scrubbing has stopped, or gone on without it.
+  private func isAwaited(from folder: UUID128, _ timeout: LoopTimer) -> Bool {
+    timeout.cancel()
+    return silentFolders.remove(folder) == nil && !isStopped
+  }
+
   /// Ends the pass over a replica by checking its manifest and epochs.
   private func finish(_ partition: LocalPartition) {
     partition.log.releaseFiles()
+    let timeout = startTimeout(for: partition.folder)
     checkManifest(of: partition) { [weak self] refusal in
-      guard let self, !isStopped else { return }
+      guard let self, isAwaited(from: partition.folder, timeout) else { return }
       if refusal == nil { note(partition.place) { $0.endedAt = wallClock() } }
       passed()
       goOn(after: replicaPause)
@@ -187,8 +208,9 @@ final class Scrubber {
   }
 
   private func perform(_ check: SegmentCheck, of partition: LocalPartition) {
+    let (folder, timeout) = (partition.folder, startTimeout(for: partition.folder))
     partition.log.perform(check) { [weak self, weak partition] result in
-      guard let self, !isStopped else { return }
+      guard let self, isAwaited(from: folder, timeout) else { return }
       switch result {
       case .success(let outcome):
         suspect = nil
