@@ -184,8 +184,8 @@ struct FollowerTests {
       #expect(asked.map(\.logEndOffset) == [Offset(100)] && asked.map(\.heldOffset) == [.zero])
       #expect(bench.answer(.agreed(highWatermark: Offset(100), logStartOffset: Offset(100))) == [])
       // The disk is full.
-      #expect(
-        bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(100, 0, 0, start: 100, settled: 0))) == [])
+      let effects = bench.handle(.appendsDiscarded(Refusal(.diskFull, "full"), ends(100, 0, 0, start: 100, settled: 0)))
+      #expect(effects == [.stopFeed(try #require(bench.partition.leader))])
       bench.instant = bench.instant + .milliseconds(501)
       #expect(bench.handle(.timeElapsed).asked.map(\.heldOffset) == [.zero])
       #expect(bench.answer(.agreed(highWatermark: Offset(100), logStartOffset: Offset(100))) == [])

@@ -312,6 +312,8 @@ public struct Partition: Sendable {
     case .asking(nil, _), .cutting: break
     }
     role = .follower(following)
+    // What the leader has in flight for this replica would hold up those on other disks.
+    effects.append(.stopFeed(following.leader))
   }
 
   private mutating func logFailed(_ refusal: Refusal, into effects: inout [PartitionEffect]) {

@@ -217,6 +217,8 @@ public enum PartitionEffect: Hashable, Sendable {
   case askLeader(BrokerID, ReplicaPosition)
   /// Report to the leader that this replica holds everything before `held`, in a log that starts at `logStart`.
   case tellLeader(BrokerID, leaderEpoch: LeaderEpoch, held: Offset, logStart: Offset = .zero)
+  /// Have the leader send nothing more until it is asked again.
+  case stopFeed(BrokerID)
   /// Sync everything that has been appended.
   case syncLog
   /// Truncate the log to this offset, or to the start of the batch that contains it.

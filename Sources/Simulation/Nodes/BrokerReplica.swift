@@ -228,6 +228,7 @@ final class BrokerReplica {
     case .holds(let member, let epoch, let held, let logStart, let creditBytes):
       handle(.followerHolds(member, leaderEpoch: epoch, held: held, logStart: logStart))
       broker.outlet(to: member).creditGiven(place, creditBytes)
+    case .stop(let member): broker.outlet(to: member).drop(place)
     case .batches(let epoch, let base, let stored, let highWatermark, let logStart):
       let (base, stored) = following(base, stored)
       let bytes = stored.reduce(0) { $0 + $1.bytes.count }
@@ -316,6 +317,7 @@ final class BrokerReplica {
     case .tellLeader(let leader, let epoch, let held, let logStart):
       let creditBytes = intake.holds(held)
       broker.send(.holds(partition.own, epoch, held, logStart, creditBytes: creditBytes), of: place, to: leader)
+    case .stopFeed(let leader): broker.send(.stop(partition.own), of: place, to: leader)
     case .truncateLog(let end):
       world.count(.truncations)
       storage.truncate(to: end, now: broker.timestamp) { [self] in logTruncated($0) }
@@ -371,5 +373,6 @@ enum ReplicationMessage {
   case position(ReplicaPosition, creditBytes: Int)
   case answer(ReplicaPosition, FollowerAnswer)
   case holds(InSyncSet.Member, LeaderEpoch, Offset, Offset, creditBytes: Int)
+  case stop(InSyncSet.Member)
   case batches(LeaderEpoch, Offset, [SimulatedLog.Stored], Offset, Offset)
 }

@@ -54,6 +54,7 @@ func describe(_ effect: PartitionEffect) -> String {
   case .recordsDeleted(let request, let start): "deleted \(request): the log starts at \(start)"
   case .tellLeader(let leader, let epoch, let held, let start):
     "tell \(leader) in epoch \(epoch): holds \(start)..<\(held)"
+  case .stopFeed(let leader): "stop the feed from \(leader)"
   case .truncateLog(let end): "cut the log to \(end)"
   case .emptyLog(let start, _): "empty the log, it begins at \(start)"
   case .syncLog: "sync the log"

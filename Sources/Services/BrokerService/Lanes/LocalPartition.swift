@@ -272,6 +272,7 @@ final class LocalPartition {
       if !isSuspended { lane.replication.ask(leader, position, for: self) }
     case .tellLeader(let leader, let epoch, let held, let logStart):
       lane.replication.tell(leader, leaderEpoch: epoch, held: held, logStart: logStart, for: self)
+    case .stopFeed: lane.replication.forget(place)
     case .syncLog: log.syncNow()
     case .truncateLog(let end): log.truncate(to: end) { [weak self] in self?.logTruncated($0.map { _ in () }) }
     case .emptyLog(let start, let producers):
@@ -465,8 +466,6 @@ final class LocalPartition {
     if let failure {
       guard log.state.isUsable else { return fail(report(failure)) }
       handle(.appendsDiscarded(report(failure), log.ends))
-      // Until it asks again, what the leader has in flight for it would hold up the replicas on other disks.
-      if case .follower = state.role { lane.replication.forget(place) }
     } else {
       handle(.logAdvanced(log.ends))
     }
