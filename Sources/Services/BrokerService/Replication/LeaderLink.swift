@@ -214,9 +214,8 @@ final class LeaderLink: DeferredWork {
 
   func closed(_ stream: LeaderStream, _ status: Status) {
     switch state {
-    case .opening(let current) where current === stream: break
-    case .open(let current, _) where current === stream: if hasDelivered { pause = Self.pauses.lowerBound }
-    case .closed, .resting, .opening, .open: return
+    case .opening(let current), .open(let current, _): guard current === stream else { return }
+    case .closed, .resting: return
     }
     lane.logger.once(
       key: "leader \(leader) \(status.message)", .warning, "replication interrupted",
@@ -226,7 +225,9 @@ final class LeaderLink: DeferredWork {
 
   /// Tries again after a pause, which doubles each time.
   private func rest() {
-    if case .open(_, let since) = state, lane.loop.now - since > Self.goodAfter { pause = Self.pauses.lowerBound }
+    if case .open(_, let since) = state, hasDelivered || lane.loop.now - since > Self.goodAfter {
+      pause = Self.pauses.lowerBound
+    }
     shut()
     state = .resting(
       lane.loop.schedule(after: pause) { [weak self] in
