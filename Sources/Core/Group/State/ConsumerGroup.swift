@@ -78,43 +78,35 @@ public struct GroupTable: Hashable, Sendable {
 
   /// Applies a record to the groups. Cannot fail.
   public mutating func apply(_ record: GroupRecord) {
-    contentsWeight -= weight(ofSubject: record.key)
-    change(by: record)
-    contentsWeight += weight(ofSubject: record.key)
-  }
-
-  /// The weight of what a record with this key can change.
-  private func weight(ofSubject key: GroupRecord.Key) -> Int {
-    switch key {
-    case .fence, .group: 0
-    case .member(let id, let member), .target(let id, let member), .assignment(let id, let member):
-      groups[id]?.members[member]?.weight ?? 0
-    case .offset(let id, let place): groups[id]?.offsets[place]?.weight ?? 0
-    }
-  }
-
-  private mutating func change(by record: GroupRecord) {
     switch record {
     case .fenced: break
     case .groupChanged(let id, let metadata): groups[id, default: ConsumerGroup()].metadata = metadata
     case .groupRemoved(let id): contentsWeight -= groups.removeValue(forKey: id)?.contentsWeight ?? 0
     case .memberChanged(let id, let member, let metadata):
-      groups[id, default: ConsumerGroup()].members[member, default: Member()].metadata = metadata
-    case .memberRemoved(let id, let member): groups[id]?.remove(member)
+      change(member, of: id) { $0[id, default: ConsumerGroup()].members[member, default: Member()].metadata = metadata }
+    case .memberRemoved(let id, let member): change(member, of: id) { $0[id]?.remove(member) }
     case .targetChanged(let id, let member, let target):
-      groups[id, default: ConsumerGroup()].members[member, default: Member()].target = target
-    case .targetRemoved(let id, let member): groups[id]?.members[member]?.target = []
+      change(member, of: id) { $0[id, default: ConsumerGroup()].members[member, default: Member()].target = target }
+    case .targetRemoved(let id, let member): change(member, of: id) { $0[id]?.members[member]?.target = [] }
     case .assignmentChanged(let id, let member, let assignment):
-      groups[id, default: ConsumerGroup()].setAssignment(assignment, of: member)
-    case .assignmentRemoved(let id, let member): groups[id]?.setAssignment(nil, of: member)
+      change(member, of: id) { $0[id, default: ConsumerGroup()].setAssignment(assignment, of: member) }
+    case .assignmentRemoved(let id, let member): change(member, of: id) { $0[id]?.setAssignment(nil, of: member) }
     case .offsetCommitted(let id, let place, let offset):
-      groups[id, default: ConsumerGroup()].offsets[place] = offset
+      let replaced = groups[id, default: ConsumerGroup()].offsets.updateValue(offset, forKey: place)
+      contentsWeight += offset.weight - (replaced?.weight ?? 0)
     case .offsetRemoved(let id, let place):
-      groups[id]?.offsets[place] = nil
+      contentsWeight -= groups[id]?.offsets.removeValue(forKey: place)?.weight ?? 0
       groups[id]?.offsets.shrinkIfSparse()
       // A group that never had members exists only as long as it has offsets.
       if groups[id] == ConsumerGroup() { groups[id] = nil }
     }
+  }
+
+  /// Runs `body`, which changes one member, and accounts for that member's weight.
+  private mutating func change(_ member: MemberID, of id: GroupID, _ body: (inout [GroupID: ConsumerGroup]) -> Void) {
+    contentsWeight -= groups[id]?.members[member]?.weight ?? 0
+    body(&groups)
+    contentsWeight += groups[id]?.members[member]?.weight ?? 0
   }
 }
 
