@@ -70,8 +70,9 @@ def test_a_steady_rate_is_not_reported_as_more(newswire):
 
 
 def test_full_batches_at_a_steady_rate_do_not_linger(newswire):
-    words = ("--records", 2000, "--rate", 2000, "--batch-bytes", "16KiB", "--partitions", 200, "--linger", "20s")
-    assert report(newswire, "produce", *words)["results"][0]["latency_ms"]["p50"] < 250
+    words = ("--records", 2000, "--rate", 400, "--batch-bytes", "16KiB", "--partitions", 200, "--linger", "20s")
+    # Lingering until the end would take half of the run's five seconds.
+    assert report(newswire, "produce", *words)["results"][0]["latency_ms"]["p50"] < 1250
 
 
 def test_callers_that_wait_are_corrected_for_what_they_left_out(newswire):

@@ -266,7 +266,9 @@ def test_a_write_that_is_cancelled_while_its_leader_is_down_is_not_made_later(cl
 
     write(b"first").result()
     with hanging(cluster.pid("coordinator-1")):
-        os.kill(cluster.pid("broker-1"), signal.SIGKILL)
+        pid = cluster.pid("broker-1")
+        os.kill(pid, signal.SIGKILL)
+        until("its end", lambda: not os.path.exists(f"/proc/{pid}"))
         time.sleep(0.3)
         # A broker that has stood still takes all calls at once.
         with hanging(cluster.pid("broker-2")):
@@ -274,6 +276,8 @@ def test_a_write_that_is_cancelled_while_its_leader_is_down_is_not_made_later(cl
             time.sleep(0.1)
         time.sleep(0.2)
         assert all(call.cancel() for call in calls[::2])
+        # This travels behind the cancellations.
+        stub.DescribeLogs(broker.DescribeLogsRequest(), timeout=10)
         time.sleep(0.2)
     for call in calls[1::2]:
         call.result()

@@ -17,9 +17,9 @@ LARGE_HEADERS = [("x-padding", "x" * 15_000)]
 
 
 @pytest.fixture
-def cluster(tmp_path):
+def cluster(tmp_path, request):
     """Its limits are an eighth of the usual ones."""
-    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "16MiB", "NEWSWIRE_LOOPS": "1"}
+    environment = {"NEWSWIRE_LIMITS_RECEIVED_BYTES": "16MiB", "NEWSWIRE_LOOPS": "1"} | getattr(request, "param", {})
     with Cluster(tmp_path, "--brokers", "2", environment=environment) as running:
         running.create_topic("here", on=[1])
         running.create_topic("there", 1000, on=[2])
@@ -98,13 +98,13 @@ def test_writes_that_outlast_their_calls_are_limited(cluster):
     def write(topic="there", **fields):
         return broker.ProduceRequest(topic=topic, partition=0, records=[{"value": b"x"}], **fields)
 
-    node = cluster.broker()
+    node, refusals = cluster.broker(), set()
     with without_leader(cluster), stays_small(cluster, "broker-1"):
         for _ in range(40):
             # The answer to the last request shows that the broker has taken the others.
             requests = [write(acks="ACKS_NONE", unordered=True)] * 400 + [write("here", unordered=True)]
             stream = node.ProduceStream(iter(requests), metadata=LARGE_HEADERS, timeout=60)
-            refusals = {answer.error.reason for answer in itertools.takewhile(lambda answer: answer.topic != "here", stream)}
+            refusals |= {answer.error.reason for answer in itertools.takewhile(lambda answer: answer.topic != "here", stream)}
             stream.cancel()
         assert refusals == {"LEADER_NOT_AVAILABLE"}
     until("a write to the leader", lambda: not node.Produce.future(write(), timeout=30).exception(), 60)
@@ -126,6 +126,8 @@ def test_changes_that_wait_for_a_broker_share_their_metadata(cluster):
         assert not any(call.exception() for call in calls)
 
 
+# The loss of its leader would make the shard drop what has piled up.
+@pytest.mark.parametrize("cluster", [{"NEWSWIRE_BROKERS_LEASE": "60s"}], ids=["long lease"], indirect=True)
 @pytest.mark.parametrize("method", ["Heartbeat", "CommitOffsets"])
 def test_cancelled_calls_do_not_pile_up_before_a_shard_that_cannot_write(cluster, method):
     """Either request has about a third of a megabyte."""

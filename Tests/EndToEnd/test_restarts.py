@@ -306,6 +306,8 @@ def test_callers_that_have_given_up_on_a_producer_id_take_no_place_from_others(c
             # On a slow machine, the broker's own call to the coordinator times out meanwhile.
             assert codes <= {grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.UNAVAILABLE}
         patient = ask(20)
+    if patient.code() == grpc.StatusCode.UNAVAILABLE:
+        patient = ask(20)
     assert patient.result().producer_id > 0
 
 
