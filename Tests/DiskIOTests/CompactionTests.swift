@@ -14,10 +14,18 @@ struct CompactionTests {
     segmentBytesMax: 20_000, checkpointBytes: 100_000, retentionAge: nil,
     compaction: CompactionRules(dirtyRatioMin: 0))
 
-  static func compactor(keyBytesMax: Int = 1 << 20, bytesPerSecond: Int = 1 << 30) -> Compactor {
-    Compactor(
-      Compactor.Settings(bytesPerSecond: bytesPerSecond, keyBytesMax: keyBytesMax),
-      codecs: RecordCodecs(decompress: decompressRecords, compress: compressRecords))
+  /// With `stuckUntil`, it stands still at the first compressed batch until that is set.
+  static func compactor(
+    keyBytesMax: Int = 1 << 20, bytesPerSecond: Int = 1 << 30, turns: CompactionTurns = CompactionTurns(),
+    stuckUntil goOn: Latch? = nil
+  ) -> Compactor {
+    let codecs = RecordCodecs(
+      decompress: { (codec, bytes, limit) throws(RecordBatchError) in
+        while goOn?.isSet == false { usleep(1000) }
+        return try decompressRecords(codec, bytes, limit)
+      }, compress: compressRecords)
+    return Compactor(
+      Compactor.Settings(bytesPerSecond: bytesPerSecond, keyBytesMax: keyBytesMax), codecs: codecs, turns: turns)
   }
 
   /// Batches of records with keys. Each value contains the number of the write.
@@ -135,13 +143,7 @@ struct CompactionTests {
       _ = try await logs[number].append(try Self.batches(0..<200, keys: 10, codec: number == 0 ? .lz4 : .none))
     }
     let goOn = Latch()
-    let compactor = Compactor(
-      Compactor.Settings(bytesPerSecond: 1 << 30, keyBytesMax: 1 << 20),
-      codecs: RecordCodecs(
-        decompress: { (codec, bytes, limit) throws(RecordBatchError) in
-          while !goOn.isSet { usleep(1000) }
-          return try decompressRecords(codec, bytes, limit)
-        }, compress: compressRecords))
+    let compactor = Self.compactor(stuckUntil: goOn)
     defer { compactor.stop() }
     do {
       defer { goOn.set() }
@@ -153,6 +155,26 @@ struct CompactionTests {
     }
     #expect(try await Self.compact(logs[2], by: compactor).removedCount > 0)
     #expect(try await Self.read(logs[1]).count == 800)
+  }
+
+  @Test("a compactor that stands still loses its turn, and gives up its pass")
+  func standingStill() async throws {
+    let bench = try Workbench()
+    defer { bench.stop() }
+    let folder = try bench.folder()
+    let first = try await bench.open(folder, 0, Self.configuration)
+    let second = try await bench.open(folder, 1, Self.configuration)
+    for log in [first, second] { _ = try await log.append(try Self.batches(0..<200, keys: 10, codec: .lz4)) }
+    let (turns, goOn) = (CompactionTurns(patience: .milliseconds(200)), Latch())
+    let (stuck, other) = (Self.compactor(turns: turns, stuckUntil: goOn), Self.compactor(turns: turns))
+    defer { for compactor in [stuck, other] { compactor.stop() } }
+    async let givenUp = Self.compact(first, by: stuck)
+    do {
+      defer { goOn.set() }
+      while try await first.get({ $0.compactionRun }) == nil { try await Task.sleep(for: .milliseconds(5)) }
+      #expect(try await Self.compact(second, by: other).passes == 1)
+    }
+    #expect(try await givenUp.passes == 0)
   }
 
   @Test("no compaction begins once the log's owner doubts its rules")

@@ -1,7 +1,7 @@
 """A replica that is not where it should be must never be taken for an empty one."""
 
+import contextlib
 import errno
-import functools
 import shutil
 import statistics
 import time
@@ -9,6 +9,7 @@ import time
 import pytest
 
 from Harness.cluster import until
+from Harness.records import COMPACT
 from Harness.stubs import broker, types
 from Torture.ailing import AilingDisk
 from Torture.machines import BROKERS
@@ -103,54 +104,70 @@ def written_to_ailing_folder(cluster):
     return {int(log.name.rpartition("-")[2]) for log in logs}
 
 
-def test_a_leader_goes_on_sending_from_its_other_folder_when_one_hangs(scratch):
-    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"})
+@contextlib.contextmanager
+def hanging_reads(scratch, environment, partitions=24, **configuration):
+    """Yields a cluster, a writer, and the partitions that broker 2 leads: in the folder that hangs, and in the other."""
+    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1"} | environment)
     cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
     with cluster:
-        assert cluster.create_topic(TOPIC, 48, 1) is None
-        led = {p.partition for p in cluster.partitions(TOPIC) if p.leader_id == 2}
-        writer = Writer(cluster)
-        for partition in led:
-            writer.write(partition)
-        hanging = written_to_ailing_folder(cluster)
-
-        def copied():
-            return {p.partition for p in cluster.partitions(TOPIC) if 1 in p.in_sync_replicas} & led
-
-        # More than a leader has in flight to the replicas of one broker that are catching up.
-        assert len(hanging) > 4 and led - hanging
-        cluster.ailing.fail("read hang")
-        for partitions in hanging, led - hanging:
-            cluster.words("partitions", "reassign", *(f"{TOPIC}:{partition}=2,1" for partition in partitions))
-        until("copies from the other folder", lambda: copied() == led - hanging, 30)
-        cluster.ailing.work()
-        until("the rest", lambda: copied() == led, 30)
-
-
-def test_the_scrub_goes_on_with_the_other_folder_while_one_hangs(scratch):
-    cluster = TwoFolders(scratch, environment={"NEWSWIRE_LOOPS": "1", "NEWSWIRE_SCRUB_INTERVAL": "1s"})
-    cluster.ailing = AilingDisk(cluster.folder("broker-2") / "a")
-    with cluster:
-        assert cluster.create_topic(TOPIC, 24, 1) is None
+        assert cluster.create_topic(TOPIC, partitions, 1, **configuration) is None
         led = {p.partition for p in cluster.partitions(TOPIC) if p.leader_id == 2}
         writer = Writer(cluster)
         for partition in led:
             writer.write(partition)
         hanging = written_to_ailing_folder(cluster)
         assert hanging and led - hanging
-
-        def wait_for_a_pass(partitions):
-            request = broker.DescribeLogsRequest(topics=[{"topic": TOPIC, "partitions": partitions}])
-            describe = functools.partial(cluster.broker("broker-2").DescribeLogs, request, timeout=30, wait_for_ready=True)
-            since = time.time() * 1000
-            until("a pass", lambda: min(log.scrub.ended_ms for log in describe().logs) > since, 60)
-
         cluster.ailing.fail("read hang")
+        yield cluster, writer, hanging, led - hanging
+
+
+def test_a_leader_goes_on_sending_from_its_other_folder_when_one_hangs(scratch):
+    with hanging_reads(scratch, {}, partitions=48) as (cluster, _, hanging, others):
+
+        def copied():
+            return {p.partition for p in cluster.partitions(TOPIC) if 1 in p.in_sync_replicas} & (hanging | others)
+
+        # More than a leader has in flight to the replicas of one broker that are catching up.
+        assert len(hanging) > 4
+        for partitions in hanging, others:
+            cluster.words("partitions", "reassign", *(f"{TOPIC}:{partition}=2,1" for partition in partitions))
+        until("copies from the other folder", lambda: copied() == others, 30)
+        cluster.ailing.work()
+        until("the rest", lambda: copied() == hanging | others, 30)
+
+
+def wait_for_logs(cluster, partitions, what, condition, seconds=60):
+    """Waits until a condition holds for these logs of broker 2."""
+    request = broker.DescribeLogsRequest(topics=[{"topic": TOPIC, "partitions": partitions}])
+    describe = cluster.broker("broker-2").DescribeLogs
+    until(what, lambda: all(map(condition, describe(request, timeout=30, wait_for_ready=True).logs)), seconds)
+
+
+def test_the_scrub_goes_on_with_the_other_folder_while_one_hangs(scratch):
+    def wait_for_a_pass(partitions):
+        since = time.time() * 1000
+        wait_for_logs(cluster, partitions, "a pass", lambda log: log.scrub.ended_ms > since)
+
+    with hanging_reads(scratch, {"NEWSWIRE_SCRUB_INTERVAL": "1s"}) as (cluster, _, hanging, others):
         # A round that has begun may end without meeting the disk.
         for _ in range(3):
-            wait_for_a_pass(led - hanging)
+            wait_for_a_pass(others)
         cluster.ailing.work()
-        wait_for_a_pass(led)
+        wait_for_a_pass(hanging)
+
+
+def test_compaction_goes_on_with_the_other_folder_while_one_hangs(scratch):
+    environment = {"NEWSWIRE_COMPACTION_CHECK_INTERVAL": "100ms"}
+    with hanging_reads(scratch, environment, **COMPACT) as (cluster, writer, hanging, others):
+        stuck, other = min(hanging), min(others)
+        for _ in range(3):
+            writer.write(stuck, size=20_000, key=b"key")
+        wait_for_logs(cluster, [stuck], "a compaction", lambda log: log.compaction.run.started_ms)
+        for _ in range(3):
+            writer.write(other, size=20_000, key=b"key")
+        wait_for_logs(cluster, [other], "the other folder's turn", lambda log: log.compaction.cleaned_end_offset, 120)
+        cluster.ailing.work()
+        wait_for_logs(cluster, [stuck], "another attempt", lambda log: log.compaction.cleaned_end_offset)
 
 
 @pytest.mark.parametrize("calls", ["write sync", "write sync hang"])

@@ -26,7 +26,8 @@ public final class BrokerNode: NodeService {
   private let sizes: LeaderPartitionSizes
   private let directory: LoopBound<ReplicaDirectory>
   private let scrub: ScrubSettings
-  private let compactor: Compactor
+  /// By disk folder.
+  private let compactors: [UUID128: Compactor]
   private let producerIDs: ProducerIDs
   private let id: BrokerID
   private let budget: CallBudget
@@ -74,11 +75,7 @@ public final class BrokerNode: NodeService {
         id: id, folders: folders, found: found, lanes: lanes, health: health, metrics: metrics,
         logger: environment.logger, loop: loop),
       on: loop)
-    compactor = Compactor(
-      Compactor.Settings(
-        bytesPerSecond: environment.configuration.value(BrokerKeys.compactionRate),
-        keyBytesMax: environment.configuration.value(BrokerKeys.compactionMemory)),
-      codecs: RecordCodecs(decompress: decompressRecords, compress: compressRecords))
+    compactors = Self.compactors(for: folders, environment.configuration)
     producerIDs = ProducerIDs(coordinators: coordinators, broker: id)
     budget = CallBudget(bytesMax: environment.configuration.value(BrokerKeys.callBytes))
     var random = SystemRandom()
@@ -149,6 +146,14 @@ public final class BrokerNode: NodeService {
     }
   }
 
+  private static func compactors(for folders: BrokerFolders, _ configuration: Configuration) -> [UUID128: Compactor] {
+    let settings = Compactor.Settings(
+      bytesPerSecond: configuration.value(BrokerKeys.compactionRate),
+      keyBytesMax: configuration.value(BrokerKeys.compactionMemory))
+    let (codecs, turns) = (RecordCodecs(decompress: decompressRecords, compress: compressRecords), CompactionTurns())
+    return folders.all.reduce(into: [:]) { $0[$1.id] = Compactor(settings, codecs: codecs, turns: turns) }
+  }
+
   private func startClocks() {
     directory.execute { $0.start() }
     directory.loop.execute { [loop = directory.loop] in
@@ -156,7 +161,7 @@ public final class BrokerNode: NodeService {
     }
     let interval = environment.configuration[BrokerKeys.retention]
     let expireAfter = environment.configuration.value(BrokerKeys.producers)
-    let (compactor, compaction) = (compactor, environment.configuration.value(BrokerKeys.compactionInterval))
+    let (compactors, compaction) = (compactors, environment.configuration.value(BrokerKeys.compactionInterval))
     for lane in lanes.all {
       let bookmark = folders.scrubBookmarks.first { lanes.isOwner(lane.loop, of: $0.place) }
       lane.execute { [sizes] lane in
@@ -169,7 +174,7 @@ public final class BrokerNode: NodeService {
         }
         let retaining = Sweep(lane) { $0.applyRetention() }
         if interval == nil { _ = lane.loop.schedule(every: .seconds(5)) { retaining.begin(lane.shortLived) } }
-        let compacting = Sweep(lane) { $0.compactIfDue(by: compactor) }
+        let compacting = Sweep(lane) { if let compactor = compactors[$0.folder] { $0.compactIfDue(by: compactor) } }
         _ = lane.loop.schedule(every: compaction) { compacting.begin(lane.compacted.sorted()) }
       }
     }
@@ -227,7 +232,7 @@ public final class BrokerNode: NodeService {
   public func stop() async {
     await end(running.withLock { $0.tasks })
     directory.execute { $0.close() }
-    compactor.stop()
+    for compactor in compactors.values { compactor.stop() }
     let unclean = Set(await lanes.onAll { lane, done in lane.closeAll { done($0) } }.joined())
     lanes.stopDisks()
     // What an earlier process has left open must be reported first. If noting fails, the next start only assumes more

@@ -6,7 +6,7 @@ internal import Runtime
 public import SegmentedLog
 internal import Synchronization
 
-/// The broker's thread that compacts logs, one at a time and within a rate limit.
+/// A thread that compacts the logs of a disk, one at a time and within a rate limit.
 ///
 /// It writes only to new files. The results are added to a log by the log's own loop and disk thread. The thread has
 /// low priority, so it yields to live traffic.
@@ -35,6 +35,7 @@ public final class Compactor: Sendable {
 
   private let settings: Settings
   private let codecs: RecordCodecs
+  private let turns: CompactionTurns
   private let requests = WorkQueue<Request>()
   private let isStopping = Atomic<Bool>(false)
   /// Ends the wait for a loop's answer.
@@ -44,22 +45,25 @@ public final class Compactor: Sendable {
   /// Small logs are compacted faster than the disk writes their manifests. Thousands of those would form one group, and
   /// no write would be acknowledged until it is done.
   private static let logsAheadMax = 32
-  /// How long to wait for the disk. It may hang, and the next logs may be on another one.
+  /// How long to wait for the disk. It may hang, and other disks wait for their turn.
   private static let patience = Duration.seconds(1)
 
-  /// Creates a compactor and starts its thread.
-  public init(_ settings: Settings, codecs: RecordCodecs) {
+  /// Creates a compactor and starts its thread. Of those that share `turns`, one works at a time.
+  public init(_ settings: Settings, codecs: RecordCodecs, turns: CompactionTurns = CompactionTurns()) {
     self.settings = settings
+    self.turns = turns
     self.codecs = codecs
     let started = NamedThread("compaction") { [weak self, requests] in
       newswire_yield_to_others()
       var count = 0
       while let all = requests.takeAll() {
         for request in all {
+          self?.waitForTurn()
           self?.clean(request)
           count += 1
           if count.isMultiple(of: Self.logsAheadMax) { self?.waitForCheckpoint(of: request.log) }
         }
+        if let self { turns.leave(self, at: monotonicNow()) }
       }
     }
     thread.withLock { $0 = started }
@@ -78,6 +82,10 @@ public final class Compactor: Sendable {
   func submit(_ request: Request) -> Bool { requests.append([request]) }
 
   // MARK: The thread's side
+
+  private func waitForTurn() {
+    while !isStopping.load(ordering: .relaxed), !turns.take(self, at: monotonicNow()) { rest(.milliseconds(10)) }
+  }
 
   private func clean(_ request: Request) {
     var run = CompactionRun(startedAt: wallClock())
@@ -103,7 +111,8 @@ public final class Compactor: Sendable {
     while monotonicNow() < end, ask(log, { $0.isCheckpointing }) == true { rest(.milliseconds(5)) }
   }
 
-  /// Makes one pass over the log. Returns false if the log has changed in the meantime or the compactor is stopping.
+  /// Makes one pass over the log. Returns false if the log has changed in the meantime, or the compactor is stopping or
+  /// has lost its turn.
   private func pass(
     _ work: CompactionWork, _ log: LoopBound<PartitionLog>, _ run: inout CompactionRun
   ) throws(LogFailure) -> Bool {
@@ -116,7 +125,7 @@ public final class Compactor: Sendable {
     var pace = Pace(bytesPerSecond: settings.bytesPerSecond)
     let before = run
     var told = monotonicNow()
-    while !isStopping.load(ordering: .relaxed), !work.breakOff.isSet {
+    while !isStopping.load(ordering: .relaxed), !work.breakOff.isSet, turns.keep(self, at: monotonicNow()) {
       let step = try cleaner.step()
       run = before.with(cleaner.progress)
       switch step {
@@ -164,6 +173,8 @@ public final class Compactor: Sendable {
     while left > .zero, !isStopping.load(ordering: .relaxed), breakOff?.isSet != true {
       usleep(UInt32(min(left, piece).nanoseconds / 1000))
       left -= piece
+      // Resting is not standing still.
+      _ = turns.keep(self, at: monotonicNow())
     }
   }
 }

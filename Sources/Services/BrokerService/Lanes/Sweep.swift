@@ -71,7 +71,7 @@ extension LocalPartition {
   /// Queues the log for compaction if it is due.
   func compactIfDue(by compactor: Compactor) {
     if log.hasDeferredRetention { applyRetention() }
-    // One thread compacts the logs of all disks.
+    // On a hanging disk, it would keep the others waiting for their turn.
     guard mayRemoveRecords, !isDiskHanging else { return }
     log.compactIfDue(by: compactor, now: wallClock(), highWatermark: state.knownWatermark)
   }
