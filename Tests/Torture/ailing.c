@@ -4,7 +4,7 @@
 // "rename", "remove", "list", "look". With "once" in it the first call that fails removes it, so that the next one works
 // again, as a disk does that hides what it has lost. With "hang", they wait until the file is gone instead. With "inode=N",
 // only calls on that open file fail; with "one-in=N", only random ones. "error=N" is another one than EIO. With
-// "slow=N", they succeed after a random time of up to N ms.
+// "slow=N", they succeed after a random time of up to N ms. With "late=N", they fail after N ms.
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <dlfcn.h>
@@ -79,6 +79,7 @@ static int fails_with_flags(const char *call, int fd, const char *path, int flag
     return 0;
   }
   if (strstr(words, "once") != NULL && syscall(SYS_unlinkat, AT_FDCWD, control, 0) != 0) return 0;
+  if (strstr(words, "late=") != NULL && !(flags & RWF_NOWAIT)) usleep(1000 * number(words, "late=", 0));
   errno = (int)number(words, "error=", EIO);
   return 1;
 }

@@ -26,9 +26,9 @@ class AilingDisk:
         beside.write_text(words)
         os.replace(beside, self.control)
 
-    def spoil(self, file):
-        """Makes one file unreadable, as bad sectors do."""
-        self.fail(f"read inode={file.stat().st_ino}")
+    def spoil(self, file, seconds=0):
+        """Makes one file unreadable, as bad sectors do. The disk tries for `seconds` each time."""
+        self.fail(f"read inode={file.stat().st_ino} late={seconds * 1000}")
 
     def stall(self, seconds):
         """Makes syncs wait for a while from now on."""

@@ -201,21 +201,21 @@ def test_a_broker_that_cannot_read_its_disk_leaves_the_reading_to_others(cluster
     cluster.wait_until_equal()
 
 
-@pytest.mark.parametrize("finder", ["consumer", "scrub", "start"])
-def test_a_bad_sector_costs_one_replica_and_not_the_folder(scratch, finder):
+@pytest.mark.parametrize("finder, seconds", [("consumer", 0), ("scrub", 0), ("scrub", 11), ("start", 0)])
+def test_a_bad_sector_costs_one_replica_and_not_the_folder(scratch, finder, seconds):
     settings = {"NEWSWIRE_SCRUB_INTERVAL": "1s"} if finder == "scrub" else {"NEWSWIRE_SCRUB_BYTES_PER_SECOND": "0"}
     with Cluster(scratch, environment=settings) as cluster:
         writer = cluster.prepare()
         data = cluster.folder("broker-2") / "data"
         led = cluster.leaders().index(2)
         (segment,) = (file for file in data.glob(f"*-{led}/*.log") if writer.acknowledged[led, 0] in file.read_bytes())
-        cluster.ailing.spoil(segment)
+        cluster.ailing.spoil(segment, seconds)
         if finder == "start":
             cluster.kill("broker-2")
             cluster.start("broker-2")
         if finder == "consumer":
             until("the records", lambda: can(writer.verify), 30)
-        until("the replica is set aside", lambda: list(data.glob("*.damaged")), 30)
+        until("the replica is set aside", lambda: list(data.glob("*.damaged")), 30 + 20 * seconds)
         cluster.wait_until_equal()
         writer.write_everywhere(count=5)
         writer.verify()

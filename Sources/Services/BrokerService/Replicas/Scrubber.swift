@@ -108,6 +108,9 @@ final class Scrubber {
   private func startTimeout(for folder: UUID128) -> LoopTimer {
     lane.loop.schedule(after: Self.readTimeout) { [weak self] in
       guard let self else { return }
+      lane.logger.once(
+        key: "scrub of \(folder)", .warning, "scrub put off",
+        ["folder": "\(folder)", "cause": "a read takes more than \(Self.readTimeout)"])
       silentFolders.insert(folder)
       suspect = nil
       schedule.putOff()
@@ -210,7 +213,14 @@ final class Scrubber {
   private func perform(_ check: SegmentCheck, of partition: LocalPartition) {
     let (folder, timeout) = (partition.folder, startTimeout(for: partition.folder))
     partition.log.perform(check) { [weak self, weak partition] result in
-      guard let self, isAwaited(from: folder, timeout) else { return }
+      guard let self else { return }
+      guard isAwaited(from: folder, timeout) else {
+        // A disk may take that long to give up on a bad sector, each time.
+        if case .failure = result, !isStopped, let partition {
+          checkIndexes(check, of: partition, isSuspect: true) { _ in }
+        }
+        return
+      }
       switch result {
       case .success(let outcome):
         suspect = nil
