@@ -268,6 +268,8 @@ final class LeaderLink: DeferredWork {
       lane.logger.error(
         "what a leader has sent cannot be right; asking again",
         ["leader": "broker \(leader)", "partition": "\(place)", "cause": "\(error)"])
+      // Or each call would end here, after other replicas' batches, and never be held back.
+      hasDelivered = false
       rest()
     }
   }
