@@ -11,6 +11,7 @@ import grpc
 from google.protobuf import descriptor_pool
 
 from Harness import stubs
+from Harness.cluster import until
 from Torture.machines import CHANNEL_OPTIONS, MACHINES, Machines
 from Torture.proxies import Loopback
 
@@ -112,6 +113,11 @@ class RelayedMachines(Machines):
         super().__exit__(*error)
         for relay in self.relays:
             relay.stop()
+
+    def wait_for_shards(self):
+        """Behind a load, the relays can take half a minute for the calls with which the shards of groups are loaded."""
+        list_groups = self.groups().ListGroups
+        until("loaded shards", lambda: not list_groups.future(stubs.groups.ListGroupsRequest(), timeout=10).exception(), 60)
 
     def passed_on(self, messages, kind, sender, receiver):
         """Yields what arrives of the encoded messages of one direction of a call, or raises `Broken`."""

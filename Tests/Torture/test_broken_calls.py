@@ -47,11 +47,6 @@ class BreakingMachines(RelayedMachines):
         is_late = kind.name.endswith("Request") and kind.name not in self.never_late and self.chance.random() < 0.5
         raise Broken(grpc.StatusCode.UNAVAILABLE, "broken off", late=(data, seconds) if is_late else None)
 
-    def wait_for_shards(self):
-        """Behind a load, the relays can take half a minute for the calls with which the shards of groups are loaded."""
-        list_groups = self.groups().ListGroups
-        until("loaded shards", lambda: not list_groups.future(groups.ListGroupsRequest(), timeout=10).exception(), 60)
-
 
 def test_nothing_acknowledged_is_lost_when_calls_break(scratch, seed):
     chance = random.Random(seed)
@@ -152,11 +147,12 @@ class OvertakenJoin(RelayedMachines):
 def test_a_member_that_leaves_is_not_brought_back_by_its_repeated_join(scratch):
     with OvertakenJoin(scratch) as machines:
         assert machines.create_topic(TOPIC, 1, 3) is None
+        machines.wait_for_shards()
         command, environment = machines.command("consume", TOPIC, "--group", "g")
         with subprocess.Popen(command, env=environment) as member:
             machines.is_repeated.wait(60)
             member.terminate()
-        assert machines.has_returned.wait(30)
+        assert machines.is_repeated.is_set() and machines.has_returned.wait(30)
         assert machines.run("groups", "delete", "g").stderr == ""
 
 
