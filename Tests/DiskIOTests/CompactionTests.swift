@@ -171,7 +171,7 @@ struct CompactionTests {
     async let givenUp = Self.compact(first, by: stuck)
     do {
       defer { goOn.set() }
-      while try await first.get({ $0.compactionRun }) == nil { try await Task.sleep(for: .milliseconds(5)) }
+      try await until("the first compaction", seconds: 60) { try await first.get { $0.compactionRun != nil } }
       #expect(try await Self.compact(second, by: other).passes == 1)
     }
     #expect(try await givenUp.passes == 0)

@@ -1,7 +1,7 @@
 internal import Model
 internal import Synchronization
 
-/// Lets the compactors of a broker's disks work one at a time, so that they share one rate limit and one key table.
+/// Lets the compactors of a broker's disks work one at a time, so that the limits for rate and memory hold for all.
 ///
 /// A compactor that stands still, as on a hanging disk, loses its turn.
 public final class CompactionTurns: Sendable {
